@@ -215,9 +215,8 @@ static size_t count_writes(const struct init *init, const char *kind)
     return json_object_size(json_object_get(init->input.writes, kind));
 }
 
-/* Runs the draft, and again without a link that made it fail. *report_out stays NULL if
- * the trial was cut short. */
-static enum err_code run_draft(struct init *init, json_t **report_out, struct err *err)
+/* Runs the draft, and again without a link that made it fail. */
+static enum err_code run_draft(struct init *init, struct err *err)
 {
     for (;;) {
         AUTO_JSON json_t *report = NULL;
@@ -227,9 +226,8 @@ static enum err_code run_draft(struct init *init, json_t **report_out, struct er
             != ERR_OK) {
             return err->code;
         }
-        const char *end = json_text(report, "end");
-        if (strcmp(end, "failed") != 0) {
-            *report_out = strcmp(end, "ended") == 0 ? mem_take(&report) : NULL;
+        if (strcmp(json_text(report, "end"), "failed") != 0) {
+            json_push(init->reports, mem_take(&report));
             return ERR_OK;
         }
         if (count_writes(init, "refused") == refused) {
@@ -257,25 +255,14 @@ static enum err_code verify(struct init *init, struct err *err)
     init->input.reports = init->reports = json_array();
     init->input.writes = outside_writes_create();
     do {
-        json_t *report = NULL;
-        if (run_draft(init, &report, err) != ERR_OK) {
-            return err->code;
-        }
-        if (report == NULL) {
-            output_say("undecided: the trial was cut short, so the file is written as "
-                       "without --try");
-            json_array_clear(init->reports);
-            return ERR_OK;
-        }
-        json_push(init->reports, report);
-        if (redraft(init, err) != ERR_OK) {
+        if (run_draft(init, err) != ERR_OK || redraft(init, err) != ERR_OK) {
             return err->code;
         }
         if (init->draft.needs_trial) {
             output_say("checking another source of the objective");
         }
     } while (init->draft.needs_trial);
-    if (infer_result_metric(&init->draft) != NULL) {
+    if (infer_result_metric(&init->draft) != NULL || init->draft.is_cut_short) {
         return ERR_OK;
     }
     try_draft_show(last_report(init));
@@ -296,7 +283,7 @@ static enum err_code review(struct init *init, struct err *err)
     if (init->input.is_reviewed || (!init->yes && is_doubtful && prompt_can_ask())) {
         return init_review_ask(init->input, &init->draft, err);
     }
-    init_review_show(&init->draft);
+    init_review_show(init->input, &init->draft);
     return ERR_OK;
 }
 
@@ -328,11 +315,13 @@ static enum err_code write_draft(const struct init *init, struct err *err)
     if (fsx_write_output(file, draft->text, strlen(draft->text), err) != ERR_OK) {
         return err->code;
     }
+    const json_t *objective = json_object_iter_value(json_object_iter(draft->metrics));
+    bool is_seen = json_int(objective, "count") > 0;
     bool marked = strstr(draft->text, DRAFT_CHECK) != NULL;
     output_say("wrote %s, which searches %s. Next: %swinnow %s %s", file,
                draft->searched,
                marked ? "review the comments marked CHECK, then run " : "",
-               last_report(init) != NULL ? "run" : "plan", file);
+               is_seen ? "run" : "plan", file);
     return ERR_OK;
 }
 

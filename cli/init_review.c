@@ -5,21 +5,26 @@
 #include <stdio.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
+#include "cli/offer.h"
+#include "cli/term/progress.h"
+#include "client/plan/plan.h"
 #include "core/reduce.h"
 
-/* For a screen of 24 lines and 80 columns. */
+/* For a screen of 24 lines. */
 enum {
-    COLUMNS = 79,
-    METRICS_SHOWN = 4,
-    ROWS_SHOWN = 14, /* metrics and settings */
+    METRICS_SHOWN = 6,
+    ROWS_SHOWN = 13, /* metrics and settings */
+    VALUE_CHARS = 8,
     CELL_CHARS_MAX = 24
 };
 
 static const char help[] =
     "Type numbers to pick or tick; a range as `N 0.01..0.1` or `N a,b,c`; min or max\n"
-    "for the goal; last, best or mean10 for the value that counts.\n";
+    "for the goal; last, best or mean10 for the value that counts; `trials 30` or\n"
+    "`time 2h` for the budget; `all` to list everything.\n";
 
 struct review {
     struct infer_input input;
@@ -98,8 +103,9 @@ static void PRINTF_LIKE(2, 3)
     while (str_ends(line, STR_LIT(" "))) {
         line.len--;
     }
-    bool is_cut = !review->shows_all && str_chars(line) > COLUMNS;
-    line = is_cut ? str_head(line, COLUMNS - 1) : line;
+    size_t columns = progress_width() - 1;
+    bool is_cut = !review->shows_all && display_width(line) > columns;
+    line = is_cut ? display_head(line, columns - 1) : line;
     (void)fprintf(stderr, "%.*s%s\n", STR_ARG(line), is_cut ? "…" : "");
 }
 
@@ -120,42 +126,51 @@ static int column_width(json_t *rows, const char *member)
     return (int)width;
 }
 
-/* Returns the number of metrics shown. */
-static size_t show_objective(const struct review *review)
+static void show_objective(const struct review *review, const char *name)
 {
     const struct infer_result *draft = review->draft;
-    const char *objective = infer_result_metric(draft);
-    if (objective == NULL) {
-        print_line(review, "Objective: none found. Use --try, or %s.",
-                   review->kept != NULL ? "type `min METRIC` or `max METRIC`"
-                                        : "--minimize METRIC or --maximize METRIC");
-        return 0;
+    const json_t *row = json_object_get(draft->metrics, name);
+    const char *read = text_or(review->input.read, json_text(row, "read"));
+    bool is_mean = str_starts(str_from(read), STR_LIT("mean"));
+    const char *best = draft->max ? "max" : "min";
+    const json_t *value =
+        json_object_get(row, strcmp(read, "best") == 0 ? best : "value");
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    if (is_mean) {
+        strbuf_addf(&text, ", averaged over the last %s steps", read + strlen("mean"));
+    } else if (json_int(row, "count") != 1 || draft->is_cut_short) {
+        strbuf_addf(&text, " at the %s step", read);
     }
-    const char *read =
-        text_or(review->input.read,
-                json_text(json_object_get(draft->metrics, objective), "read"));
-    bool is_guess = !draft->is_metric_known || draft->is_metric_a_choice;
-    size_t shown = 0;
-    print_line(review, "Objective (? marks a guess)");
-    if (json_object_get(review->metrics, objective) == NULL) {
-        print_line(review, "    (*)  %s", objective);
+    if (value != NULL) {
+        strbuf_adds(&text, is_mean ? " (latest " : " (now ");
+        output_cell(value, &text);
+        strbuf_addc(&text, ')');
+    } else if (review->input.is_tried) {
+        strbuf_adds(&text, " (no value was read yet)");
     }
-    for (size_t i = 0; i < json_object_size(review->metrics); i++) {
-        const char *name = item_at(review, i);
-        const json_t *row = json_object_get(review->metrics, name);
-        bool chosen = is_objective(review, name);
-        if (i < METRICS_SHOWN || chosen || review->shows_all) {
-            print_line(review, "%3zu (%c)%c %-*s  %-4s  %s", i + 1, chosen ? '*' : ' ',
-                       chosen && is_guess ? '?' : ' ',
-                       column_width(review->metrics, NULL), name,
-                       chosen ? read : json_text(row, "read"), json_text(row, "line"));
-            shown++;
-        }
+    print_line(&(struct review){ .shows_all = true }, "%s %s%s.%s",
+               draft->max ? "Maximise" : "Minimise", name, strbuf_cstr(&text),
+               draft->is_goal_known ? "" : " The goal is a guess.");
+}
+
+static void show_metric(const struct review *review, size_t index)
+{
+    const char *name = item_at(review, index);
+    const json_t *row = json_object_get(review->metrics, name);
+    bool chosen = is_objective(review, name);
+    bool is_guess =
+        !review->draft->is_metric_known || review->draft->is_metric_a_choice;
+    struct str line = str_from(json_text(row, "line"));
+    AUTO_STRBUF struct strbuf value = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    if (json_object_get(row, "value") != NULL) {
+        output_cell(json_object_get(row, "value"), &value);
+        line =
+            line.len > progress_width() / 2 ? metric_source_excerpt(name, line) : line;
     }
-    print_line(review, "       %c goal: %s", draft->is_goal_known ? ' ' : '?',
-               draft->max ? "max (higher is better)" : "min (lower is better)");
-    print_line(review, "       %c read: %s", draft->is_read_known ? ' ' : '?', read);
-    return shown;
+    print_line(review, "%3zu (%c)%c %-*s  %-*s  %.*s", index + 1, chosen ? '*' : ' ',
+               chosen && is_guess ? '?' : ' ', column_width(review->metrics, NULL),
+               name, review->input.is_tried ? VALUE_CHARS : 0, strbuf_cstr(&value),
+               STR_ARG(line));
 }
 
 static void show_setting(const struct review *review, size_t index)
@@ -180,8 +195,8 @@ static void show_setting(const struct review *review, size_t index)
 static size_t show_isolation(const struct review *review)
 {
     const struct infer_result *draft = review->draft;
-    bool is_guess =
-        draft->shared_file != NULL && review->input.isolation == ISOLATION_AUTO;
+    bool is_guess = (draft->shared_file != NULL || draft->is_cut_short)
+                    && review->input.isolation == ISOLATION_AUTO;
     print_line(review, "Files%c %s", is_guess ? '?' : ':',
                draft->is_in_place ? "trials run in place, one at a time"
                : draft->is_alone
@@ -200,29 +215,91 @@ static size_t show_isolation(const struct review *review)
     return 2;
 }
 
-static void show(const struct review *review)
+static void show_cost(const struct review *review, const struct sweep_spec *spec)
 {
-    size_t rows = ROWS_SHOWN - show_isolation(review);
-    size_t shown = show_objective(review);
-    size_t len = json_array_size(review->items);
-    print_line(review, "Settings to search");
-    for (size_t i = json_object_size(review->metrics); i < len; i++) {
-        const json_t *row = setting_at(review, i);
-        if (review->shows_all || is_ticked(row)
-            || (shown < rows && json_int(row, "rank") != SETTING_OTHER)) {
-            show_setting(review, i);
+    uint64_t trials = preview_count_trials(spec, preview_count_points(spec->space));
+    uint64_t slots = offer_capacity_here(&spec->run.resources);
+    slots = spec->run.parallel > 0 ? min_u64(slots, spec->run.parallel) : slots;
+    int64_t each_ms = json_int(json_array_get(review->input.reports, 0), "ran_ms");
+    int64_t total_ms =
+        slots > 0 ? each_ms * (int64_t)((trials + slots - 1) / slots) : 0;
+    int64_t limit_ms = spec->budget.time_ms;
+    bool is_cut_short = review->draft->is_cut_short;
+    char span[NUM_TEXT_SIZE];
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    if (trials > 0) {
+        strbuf_addf(&text, "%s%llu ", limit_ms > 0 ? "up to " : "",
+                    (unsigned long long)trials);
+    }
+    strbuf_adds(&text, trials == 1 ? "trial" : "trials");
+    if (each_ms > 0) {
+        times_format_span(each_ms, span);
+        strbuf_addf(&text, " of %s%s", is_cut_short ? "at least " : "", span);
+    }
+    if (limit_ms > 0) {
+        num_format_duration_ms(limit_ms, span);
+        strbuf_addf(&text, " within %s", span);
+    } else if (total_ms > 0) {
+        times_format_span(total_ms, span);
+        strbuf_addf(&text, ": %s %s here%s", is_cut_short ? "at least" : "about", span,
+                    spec->stop.len > 0 ? ", unless pruned" : "");
+    }
+    print_line(review, "Run %s.", strbuf_cstr(&text));
+}
+
+/* Gives a row to each chosen item, and to likely ones while there is room. One line
+ * names the rest. Returns the number of rows. */
+static size_t
+show_items(const struct review *review, size_t from, size_t to, size_t room)
+{
+    AUTO_STRBUF struct strbuf rest = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    size_t shown = 0;
+    for (size_t i = from; i < to; i++) {
+        const json_t *setting = setting_at(review, i);
+        const char *name = text_or(json_str(setting, "name"), item_at(review, i));
+        bool chosen = setting != NULL ? is_ticked(setting) : is_objective(review, name);
+        if (review->shows_all || chosen
+            || (shown < room && json_int(setting, "rank") < SETTING_UNLIKELY)) {
+            (setting != NULL ? show_setting : show_metric)(review, i);
             shown++;
+        } else {
+            strbuf_addf(&rest, "%s%zu %s", rest.len > 0 ? ", " : "", i + 1, name);
         }
     }
-    if (shown < len) {
-        print_line(review, "         and %zu more%s", len - shown,
-                   review->kept != NULL ? "; `all` lists them" : "");
+    if (rest.len > 0) {
+        print_line(review, "         Also: %s", strbuf_cstr(&rest));
+    }
+    return shown;
+}
+
+static void show(const struct review *review)
+{
+    const char *objective = infer_result_metric(review->draft);
+    size_t metrics = json_object_size(review->metrics);
+    if (review->draft->is_cut_short) {
+        print_line(review,
+                   "The trial was cut short: later metrics and files are not known.");
+    }
+    size_t room = ROWS_SHOWN - show_isolation(review);
+    if (objective != NULL) {
+        show_objective(review, objective);
+    } else {
+        print_line(review, "No objective was found. Use %s%s.",
+                   review->input.is_tried ? "" : "--try, or ",
+                   review->kept != NULL ? "`min METRIC` or `max METRIC`"
+                                        : "--minimize METRIC or --maximize METRIC");
+    }
+    room -= show_items(review, 0, metrics, METRICS_SHOWN);
+    print_line(review, "Settings to search (? marks a guess)");
+    show_items(review, metrics, json_array_size(review->items), room);
+    if (review->draft->spec != NULL) {
+        show_cost(review, review->draft->spec);
     }
 }
 
-void init_review_show(struct infer_result *draft)
+void init_review_show(struct infer_input input, struct infer_result *draft)
 {
-    CLEANUP(review_fini) struct review review = { .draft = draft };
+    CLEANUP(review_fini) struct review review = { .input = input, .draft = draft };
     number_items(&review);
     show(&review);
 }
@@ -236,17 +313,18 @@ static const char *keep(struct review *review, struct str text)
     return json_string_value(copy);
 }
 
-static struct str next_word(struct str *rest)
+static struct str next_word(struct str *rest, char separator)
 {
-    struct str word = str_sub(*rest, 0, str_chr(*rest, ' '));
-    *rest = str_trim(str_sub(*rest, word.len, SIZE_MAX));
+    struct str word = str_sub(*rest, 0, str_chr(*rest, separator));
+    *rest = str_trim(str_sub(*rest, word.len + 1, SIZE_MAX));
     return word;
 }
 
 /* Takes the rest of the line, unless that begins with another answer. */
 static const char *take_argument(struct review *review, struct str *rest)
 {
-    if (finds("^($|(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ ,.]|$))",
+    if (finds("^($|(trials|time) +\\d|"
+              "(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ ,.]|$))",
               *rest)) {
         return NULL;
     }
@@ -285,9 +363,30 @@ tick(struct review *review, size_t index, const char *range, struct err *err)
 }
 
 static enum err_code
+read_trials(struct review *review, struct str text, struct err *err)
+{
+    uint64_t trials = 0;
+    if (num_parse_u64(text, &trials) != ERR_OK || trials == 0 || trials > UINT32_MAX) {
+        return err_set(err, ERR_USAGE, "expected a number of trials, as `trials 30`");
+    }
+    review->input.trials = (uint32_t)trials;
+    return ERR_OK;
+}
+
+static enum err_code read_time(struct review *review, struct str text, struct err *err)
+{
+    int64_t *ms = &review->input.time_ms;
+    return num_parse_duration_ms(text, ms) == ERR_OK && *ms > 0
+               ? ERR_OK
+               : err_set(err, ERR_USAGE,
+                         "expected a duration, as `time 2h` or `time 30m`");
+}
+
+static enum err_code
 read_answer(struct review *review, struct str *rest, struct err *err)
 {
-    const char *word = keep(review, next_word(rest));
+    bool is_list = finds("^\\d+,", *rest);
+    const char *word = keep(review, next_word(rest, is_list ? ',' : ' '));
     int64_t number = 0;
     enum objective_read read;
     if (num_parse_i64(str_from(word), &number) == ERR_OK) {
@@ -296,7 +395,8 @@ read_answer(struct review *review, struct str *rest, struct err *err)
             return err_set(err, ERR_USAGE, "there is no number %s", word);
         }
         if (setting_at(review, index) != NULL) {
-            return tick(review, index, take_argument(review, rest), err);
+            return tick(review, index, is_list ? NULL : take_argument(review, rest),
+                        err);
         }
         pick_metric(review, item_at(review, index));
     } else if (strcmp(word, "min") == 0 || strcmp(word, "max") == 0) {
@@ -308,6 +408,10 @@ read_answer(struct review *review, struct str *rest, struct err *err)
         review->input.max = strcmp(word, "max") == 0;
     } else if (objective_read_parse(word, &read)) {
         review->input.read = word;
+    } else if (strcmp(word, "trials") == 0) {
+        return read_trials(review, next_word(rest, ' '), err);
+    } else if (strcmp(word, "time") == 0) {
+        return read_time(review, next_word(rest, ' '), err);
     } else if (strcmp(word, "alone") == 0) {
         review->input.isolation = ISOLATION_ALONE;
     } else if (strcmp(word, "parallel") == 0) {
@@ -315,8 +419,9 @@ read_answer(struct review *review, struct str *rest, struct err *err)
     } else if (strcmp(word, "all") == 0) {
         review->shows_all = true;
     } else {
-        return err_set(err, ERR_USAGE,
-                       "'%.20s' is not a number, min, max, last, best or all", word);
+        return err_set(
+            err, ERR_USAGE,
+            "'%.20s' is not a number, min, max, last, best, trials, time or all", word);
     }
     return ERR_OK;
 }
@@ -360,37 +465,50 @@ static bool has_ticks(const struct review *review)
     return false;
 }
 
+/* What must be answered before the draft can be accepted; NULL: nothing. */
+static const char *open_question(const struct review *review)
+{
+    if (!has_ticks(review)) {
+        return "Nothing is ticked. Search which> ";
+    }
+    return infer_result_metric(review->draft) != NULL && !review->draft->is_goal_known
+               ? "Is lower or higher better? Type min or max> "
+               : NULL;
+}
+
 enum err_code
 init_review_ask(struct infer_input input, struct infer_result *draft, struct err *err)
 {
     CLEANUP(review_fini)
     struct review review = { .input = input, .draft = draft, .kept = json_array() };
     number_items(&review);
+    prompt_discard_input();
     for (bool is_changed = true;;) {
         if (is_changed) {
             show(&review);
             (void)fputs(help, stderr);
         }
-        bool is_complete = has_ticks(&review);
-        AUTO_FREE char *line = prompt_ask(
-            is_complete ? "Enter accepts> " : "Nothing is ticked. Search which> ");
+        const char *question = open_question(&review);
+        AUTO_FREE char *line = prompt_ask(text_or(question, "Enter accepts> "));
         if (line == NULL) {
-            return is_complete ? ERR_OK
-                               : err_set(err, ERR_INVALID,
-                                         "nothing is ticked, so no file was written");
+            return has_ticks(&review)
+                       ? ERR_OK
+                       : err_set(err, ERR_INVALID,
+                                 "nothing is ticked, so no file was written");
         }
-        if (line[0] == '\0' && is_complete) {
+        bool accepts = finds("(?i)^(y|yes)?$", str_from(line));
+        if (accepts && question == NULL) {
             review.input.is_confirmed = true;
             return infer_sweep_file(review.input, NULL, draft, err);
         }
         struct err why = { 0 };
         struct review changed = review;
         changed.shows_all = false;
-        is_changed = line[0] != '\0' && apply(&changed, str_from(line), &why) == ERR_OK;
+        is_changed = !accepts && apply(&changed, str_from(line), &why) == ERR_OK;
         if (is_changed) {
             review = changed;
             (void)fputc('\n', stderr);
-        } else if (line[0] != '\0') {
+        } else if (!accepts) {
             output_say("%s", why.msg);
         }
     }

@@ -6,7 +6,7 @@
 #include "client/init/init.h"
 
 /* Prints the choices to standard error. */
-void init_review_show(struct infer_result *draft);
+void init_review_show(struct infer_input input, struct infer_result *draft);
 
 /* Replaces the draft after each answer, until the user accepts it. At the end of the
  * input, its guesses stay marked. */

@@ -143,6 +143,7 @@ static void show(struct local *local)
     struct progress_view view;
     report_to_driver(local);
     progress_from_status(start_own_sweep(&local->command.workers), &view);
+    view.describe = local->config->describe_progress;
     view.left_ms = follow_left_ms;
     view.where = &(struct where){ .home = local->config->home };
     view.id = local->sweep_id;

@@ -30,6 +30,7 @@ struct local_run_config {
     bool once;              /* it is only looked at: an interrupt ends it at once */
     bool offered_retry;     /* so the user knows that the code has changed */
     const char *place_note; /* printed once it has work to do; may be NULL */
+    progress_describe_fn *describe_progress; /* may be NULL */
     /* Gets the sweep's id (mem_free) and nothing is printed of how it ended; NULL: it
      * is told. */
     char **sweep_id_out;

@@ -167,6 +167,14 @@ uint64_t offer_capacity(const struct agent_status *status, const struct resource
     return trials;
 }
 
+uint64_t offer_capacity_here(const struct resources *need)
+{
+    struct resources_found found;
+    resources_find(&(struct resources_system){ .root = NULL }, &found);
+    const struct agent_status status = { .slots = found.cpus, .resources = &found };
+    return offer_capacity(&status, need);
+}
+
 enum err_code offer_check_secrets(const struct sweep_spec *spec, struct err *err)
 {
     for (size_t i = 0; spec != NULL && i < spec->secrets_len; i++) {

@@ -42,6 +42,8 @@ void offer_warn_idle_nodes(const struct sweep_spec *spec,
 /* Trials with these needs that the agent can run concurrently. */
 uint64_t offer_capacity(const struct agent_status *status,
                         const struct resources *need);
+/* The same for an agent on this machine, without options. */
+uint64_t offer_capacity_here(const struct resources *need);
 
 struct sweep_spec;
 /* Fails if this process lacks one of the sweep's secrets. `spec` may be NULL. */

@@ -3,6 +3,7 @@
 #include "cli/io/prompt.h"
 
 #include <stdio.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "base/base.h"
@@ -19,6 +20,11 @@ bool prompt_can_ask(void)
 bool prompt_is_typed(void)
 {
     return prompt_can_ask() && getpgrp() == getpid();
+}
+
+void prompt_discard_input(void)
+{
+    (void)tcflush(STDIN_FILENO, TCIFLUSH);
 }
 
 char *prompt_ask(const char *question)

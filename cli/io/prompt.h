@@ -13,6 +13,9 @@ bool prompt_can_ask(void);
 /* Whether it also leads its process group, as a command typed at a prompt does. */
 bool prompt_is_typed(void);
 
+/* Discards what was typed before the user could see the question. */
+void prompt_discard_input(void);
+
 /* Prints the question to standard error. Returns the trimmed answer, which is owned, or
  * NULL at the end of the input. */
 char *prompt_ask(const char *question) MUST_USE;

@@ -108,7 +108,7 @@ void progress_line(const struct progress *progress,
     }
 }
 
-static size_t stderr_width(void)
+size_t progress_width(void)
 {
     struct winsize size;
     bool known = ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1;
@@ -125,7 +125,7 @@ void progress_clear(struct progress *progress)
 
 static void draw(struct progress *progress, struct strbuf *line, struct mono now)
 {
-    size_t width = stderr_width();
+    size_t width = progress_width();
     strbuf_truncate(line, display_head(strbuf_str(line), width - 1).len);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(LINE_SIZE + 16);
     strbuf_addf(&text, "\r%s\033[K", strbuf_cstr(line));
@@ -227,7 +227,12 @@ void progress_show(struct progress *progress,
         return;
     }
     estimate_end(progress, view, now);
-    progress_line(progress, view, now, &line);
+    if (view->describe != NULL) {
+        view->describe(view->where, view->id, &line);
+    }
+    if (line.len == 0) {
+        progress_line(progress, view, now, &line);
+    }
     if (progress->tty) {
         draw(progress, &line, now);
     } else {

@@ -15,6 +15,10 @@
 
 struct where;
 
+/* Writes a line to show instead of the counts, or nothing. */
+typedef void
+progress_describe_fn(const struct where *where, const char *id, struct strbuf *line);
+
 /* What is shown; name is borrowed. */
 struct progress_view {
     const char *name;
@@ -28,6 +32,7 @@ struct progress_view {
     const char *waiting; /* why nothing is running; NULL: something is */
     /* Asks for the time left, with the arguments below; NULL: it is not shown. */
     int64_t (*left_ms)(const struct where *where, const char *id);
+    progress_describe_fn *describe; /* may be NULL */
     const struct where *where;
     const char *id;
 };
@@ -50,6 +55,9 @@ struct progress {
     struct mono ends_at;     /* as estimated last */
     struct mono estimate_at; /* when to ask again */
 };
+
+/* The columns of standard error; 80 if it has none. */
+size_t progress_width(void);
 
 void progress_init(struct progress *progress, bool quiet);
 /* Shows the view if it is time to. */

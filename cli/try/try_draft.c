@@ -9,6 +9,7 @@
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
+#include "cli/local_run.h"
 #include "cli/try/try_run.h"
 #include "cli/try/try_text.h"
 #include "core/spec/spec_set.h"
@@ -69,8 +70,10 @@ enum err_code try_draft(const char *text,
     }
     sweep.writes = writes;
     /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    if (setenv("WINNOW_KEEP", backup, 1) == 0) {
-        (void)try_run_point(&sweep, sweep.x, report_out);
+    if (setenv("WINNOW_KEEP", backup, 1) == 0
+        && try_run_point(&sweep, sweep.x, report_out) == LOCAL_RUN_INTERRUPTED
+        && *report_out != NULL) {
+        json_put_bool(*report_out, "interrupted", true);
     }
     enum err_code code =
         backup_restore(backup, json_object_get(writes, "replaced"), err);

@@ -6,11 +6,13 @@
 #include <stdlib.h>
 
 #include "base/base.h"
+#include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/local_run.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
+#include "core/metric_name.h"
 #include "core/spec/input_spec.h"
 #include "package/data_hash.h"
 
@@ -90,6 +92,34 @@ bring_inputs(struct try_run *run, const char *blobs, struct err *err)
     return inputs_send(&temporary, &run->single, run->spec, err);
 }
 
+/* Likely objectives come first, because the line is cut to the terminal's width. */
+static void
+describe_progress(const struct where *where, const char *sweep_id, struct strbuf *line)
+{
+    AUTO_JSON json_t *trials = NULL;
+    AUTO_JSON json_t *metrics = NULL;
+    struct err err = { 0 };
+    if (where_ask(where, "trials", "sweep", sweep_id, &trials, &err) != ERR_OK
+        || where_ask(where, "metrics", "run",
+                     json_text(json_array_get(trials, 0), "run_id"), &metrics, &err)
+               != ERR_OK) {
+        return;
+    }
+    for (int role = METRIC_ROLE_OBJECTIVE; role >= 0; role--) {
+        for (size_t i = 0; i < json_array_size(metrics); i++) {
+            const json_t *metric = json_array_get(metrics, i);
+            const char *key = json_text(metric, "key");
+            if (output_is_for_tables(key)
+                && (int)metric_role_of(str_from(key)) == role) {
+                strbuf_adds(line, line->len > 0 ? ", " : "Ctrl-C goes on with: ");
+                output_clean(key, line);
+                strbuf_addc(line, ' ');
+                output_cell(json_object_get(metric, "value"), line);
+            }
+        }
+    }
+}
+
 /* Returns the exit status. There is a trial to report if `sweep_id` is set afterwards.
  */
 static int run_trial(struct try_run *run, struct err *err)
@@ -104,6 +134,7 @@ static int run_trial(struct try_run *run, struct err *err)
         .request.spec = run->spec,
         .request.origin = &sent.origin,
         .once = true,
+        .describe_progress = describe_progress,
         .workers.attachment.has_pool = run->spec->pools_len > 0,
         .workers.observer = saved_files_observer(run->files),
         .sweep_id_out = &run->sweep_id,
@@ -118,7 +149,7 @@ static int run_trial(struct try_run *run, struct err *err)
         return output_fail(err);
     }
     const char *limit = run->sweep->options.limit;
-    output_say("running one trial%s%s; press Ctrl-C to stop it",
+    output_say("running one trial%s%s; Ctrl-C goes on with its metrics so far",
                limit != NULL ? " for at most " : "", limit != NULL ? limit : "");
     return local_run(&config);
 }

@@ -8,6 +8,7 @@
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "client/init/internal.h"
+#include "core/spec/sweep_spec.h"
 
 static void init_fini(struct inference *init)
 {
@@ -298,7 +299,7 @@ static struct str find_source_line(struct str source, const char *metric)
     return found;
 }
 
-/* Without a trial, the metrics are those of the source. */
+/* Until a trial reports one, the metrics are those of the user or the source. */
 static void list_source_metrics(struct inference *init)
 {
     AUTO_FREE char *all =
@@ -315,17 +316,32 @@ static void list_source_metrics(struct inference *init)
     }
 }
 
+static const char *budget_text(struct inference *init)
+{
+    uint32_t trials = init->input.trials;
+    char time[NUM_TEXT_SIZE];
+    if (init->input.time_ms == 0) {
+        return draft_keep(&init->draft, "{trials: %u}", trials > 0 ? trials : 60);
+    }
+    num_format_duration_ms(init->input.time_ms, time);
+    return trials > 0 ? draft_keep(&init->draft, "{trials: %u, time: %s}", trials, time)
+                      : draft_keep(&init->draft, "{time: %s}", time);
+}
+
 static void draft_rest(struct inference *init)
 {
     struct draft *draft = &init->draft;
     if (init->input.metric != NULL) {
         use_stated_objective(init);
     }
+    bool has_no_curve = observed_objective(init);
     if (json_array_size(init->input.reports) == 0) {
         list_source_metrics(init);
+    } else if (init->result->is_cut_short
+               && infer_result_metric(init->result) == NULL) {
+        init->objective.sure = init->input.metric != NULL;
+        list_source_metrics(init);
     }
-    bool has_no_curve = observed_objective(init);
-    init->result->is_read_known = has_no_curve || init->input.read != NULL;
     const char *file = strcmp(init->input.file, "-") == 0 ? "FILE" : init->input.file;
     AUTO_STRBUF struct strbuf typed = STRBUF_INIT(YAML_BYTES_MAX);
     for (char *const *word = init->input.command; *word != NULL; word++) {
@@ -347,7 +363,7 @@ static void draft_rest(struct inference *init)
     if (!has_no_curve) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
-    draft_add_key(draft, "budget", "{trials: 60}", "");
+    draft_add_key(draft, "budget", budget_text(init), "");
     draft_run(init);
 }
 
@@ -388,13 +404,15 @@ draft_file(struct inference *init, struct strbuf *text, struct err *err)
     draft_print(&init->draft, text);
     return init->draft.space.len == 0
                ? ERR_OK
-               : sweep_check(strbuf_str(text), strbuf_str(&init->mlproject), err);
+               : sweep_check_parse(strbuf_str(text), strbuf_str(&init->mlproject),
+                                   &init->result->spec, err);
 }
 
 void infer_result_fini(struct infer_result *result)
 {
     mem_free(result->text);
     mem_free(result->searched);
+    sweep_spec_destroy(result->spec);
     mem_free(result->shared_file);
     json_decref(result->settings);
     json_decref(result->metrics);
@@ -429,6 +447,8 @@ static enum err_code infer_command(struct infer_input input,
     infer_result_fini(result);
     result->metrics = json_object();
     result->settings = json_object();
+    result->is_cut_short =
+        strcmp(json_text(json_array_get(input.reports, 0), "end"), "stopped") == 0;
     settings_init(&init.settings);
     draft_init(&init.draft);
     shell_line_split(&init.draft, input.command, skip, &init.line);

@@ -282,10 +282,9 @@ struct infer_input {
     bool has_gpu;         /* this machine does */
     bool is_tried;        /* the caller runs the program */
     bool is_reviewed; /* the user will be asked, so nothing needs to be searched yet */
-    const json_t
-        *reports;    /* of up to two complete trials, see `needs_trial`; or NULL */
-    json_t *outputs; /* see struct program */
-    json_t *writes;  /* of all trials, see outside_writes_create; or NULL */
+    const json_t *reports; /* of up to two trials, see `needs_trial`; or NULL */
+    json_t *outputs;       /* see struct program */
+    json_t *writes;        /* of all trials, see outside_writes_create; or NULL */
 
     /* What the user has stated or answered. */
     const char *metric; /* the objective; may be NULL */
@@ -294,6 +293,8 @@ struct infer_input {
     json_t
         *settings; /* by flag: whether it is searched, or its range as typed; or NULL */
     enum isolation isolation;
+    uint32_t trials;   /* the budget; 0: not stated */
+    int64_t time_ms;   /* likewise */
     bool is_confirmed; /* the remaining guesses are right */
 };
 
@@ -309,18 +310,20 @@ enum setting_rank {
 
 /* Zeroed: empty. */
 struct infer_result {
-    char *text;     /* a sweep file, which is valid if something is searched */
-    char *searched; /* names of parameters, separated by commas */
-    /* By name, the objective and then its alternatives: {line, read}. Empty if none was
-     * found. */
+    char *text;              /* a sweep file, which is valid if something is searched */
+    char *searched;          /* names of parameters, separated by commas */
+    struct sweep_spec *spec; /* of `text`; NULL if nothing is searched */
+    /* By name, the objective and then its alternatives: {line, read}, and {value, min,
+     * max, count} if a trial reported it. Empty if none was found. */
     json_t *metrics;
     /* By flag: {name, rank, range, default, note, guess, unreachable}. */
     json_t *settings;
     char *shared_file; /* that trials would write even from copies; NULL: none */
     bool is_alone, is_in_place; /* how trials run */
     bool max;
-    bool is_metric_known, is_goal_known, is_read_known; /* or else guessed */
-    bool is_metric_a_choice; /* among several validation or test metrics */
+    bool is_metric_known, is_goal_known; /* or else guessed */
+    bool is_metric_a_choice;             /* among several validation or test metrics */
+    bool is_cut_short; /* the trial was, so the program may report and write more */
     bool needs_trial; /* the first trial pointed to a metric source that it did not read
                        */
 };
@@ -434,5 +437,10 @@ struct inferred_objective source_objective(struct str source, const json_t *fact
 /* `mlproject` is the project's MLproject file, or empty. *err includes the position. */
 enum err_code
 sweep_check(struct str text, struct str mlproject, struct err *err) MUST_USE;
+/* The same; *out is owned. */
+enum err_code sweep_check_parse(struct str text,
+                                struct str mlproject,
+                                struct sweep_spec **out,
+                                struct err *err) MUST_USE;
 
 #endif

@@ -150,7 +150,7 @@ static const char *objective_read(const struct inference *init, const char *metr
     const json_t *seen = observed_metric(init, metric);
     /* The best of several fits would be the luckiest. */
     if (json_flag(seen, "summary") || json_int(seen, "fits") > 1
-        || json_int(seen, "count") == 1) {
+        || (json_int(seen, "count") == 1 && !init->result->is_cut_short)) {
         return "last";
     }
     if (finds("(?i)reward|return", str_from(metric))

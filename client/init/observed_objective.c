@@ -187,14 +187,15 @@ static void use_source(struct inference *init, struct unread unread)
 
 static void list_metric(json_t *listed, const json_t *metric)
 {
-    json_put(listed, json_text(metric, "key"),
-             json_object_with("line", json_text(metric, "line")));
+    json_put(listed, json_text(metric, "key"), json_deep_copy(metric));
 }
 
 static void list_metrics(struct inference *init, struct reported found)
 {
     json_t *listed = init->result->metrics;
-    list_metric(listed, found.best);
+    if (found.best != NULL) {
+        list_metric(listed, found.best);
+    }
     for (int score = found.score; score > SCORE_NONE; score--) {
         for (size_t i = 0; i < json_array_size(found.metrics); i++) {
             const json_t *metric = json_array_get(found.metrics, i);
@@ -238,7 +239,9 @@ bool observed_objective(struct inference *init)
     const json_t *second = json_array_get(init->input.reports, 1);
     struct reported found = find_reported(init, first);
     struct unread unread = find_unread(init, first);
-    if (unread.score > found.score && second == NULL) {
+    bool is_interrupted =
+        json_flag(first, "interrupted") || json_flag(second, "interrupted");
+    if (unread.score > found.score && second == NULL && !is_interrupted) {
         use_source(init, unread);
         init->result->needs_trial = true;
         return false;
@@ -248,12 +251,19 @@ bool observed_objective(struct inference *init)
         use_source(init, unread);
         found = find_reported(init, second);
         found = found.best != NULL ? found : better;
+    } else if (is_interrupted && unread.score > found.score && unread.metric != NULL) {
+        use_source(init, unread);
+        json_put(init->result->metrics, init->objective.metric,
+                 json_object_with("line", unread.path));
+        list_metrics(init, found);
+        return false;
     }
     if (found.best != NULL) {
         use_metric(init, found);
     }
     /* A result may be both printed and written. */
-    return (never_changes(found.best) && json_int(found.best, "count") <= 2)
+    return (never_changes(found.best) && json_int(found.best, "count") <= 2
+            && !init->result->is_cut_short)
            || json_flag(found.best, "summary") || json_int(found.best, "fits") > 1;
 }
 

@@ -79,7 +79,8 @@ static void choose_isolation(struct inference *init)
     struct infer_result *result = init->result;
     json_t *seen = json_object_get(init->input.writes, "shared");
     const char *shared = json_object_iter_key(json_object_iter(seen));
-    if (shared == NULL && json_array_size(init->input.reports) == 0) {
+    if (shared == NULL
+        && (json_array_size(init->input.reports) == 0 || result->is_cut_short)) {
         shared = init->shared_file;
     }
     result->shared_file = shared != NULL ? mem_strdup(shared) : NULL;

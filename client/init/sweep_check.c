@@ -6,9 +6,11 @@
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
-enum err_code sweep_check(struct str text, struct str mlproject, struct err *err)
+enum err_code sweep_check_parse(struct str text,
+                                struct str mlproject,
+                                struct sweep_spec **out,
+                                struct err *err)
 {
-    struct sweep_spec *AUTO_SWEEP_SPEC spec = NULL;
     const struct sweep_spec_input input = {
         .text = text.ptr,
         .text_len = text.len,
@@ -19,5 +21,11 @@ enum err_code sweep_check(struct str text, struct str mlproject, struct err *err
         .samplers = &sampler_registry_all,
         .pruners = &pruner_registry_all,
     };
-    return sweep_spec_parse(&input, &spec, err);
+    return sweep_spec_parse(&input, out, err);
+}
+
+enum err_code sweep_check(struct str text, struct str mlproject, struct err *err)
+{
+    struct sweep_spec *AUTO_SWEEP_SPEC spec = NULL;
+    return sweep_check_parse(text, mlproject, &spec, err);
 }

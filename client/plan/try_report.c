@@ -312,7 +312,7 @@ static void put_advice(const struct sweep_spec *spec,
     json_put_optional(objective, "advice", text);
 }
 
-/* A program that failed or was cut short gets no advice about its objective. */
+/* A program that failed gets no advice, and one that was cut short only a pattern. */
 static void put_objective(const struct sweep_spec *spec,
                           struct str log,
                           json_t *names,
@@ -330,6 +330,11 @@ static void put_objective(const struct sweep_spec *spec,
     const char *end = json_text(report, "end");
     if (!found && strcmp(end, "stopped") == 0) {
         json_put_bool(objective, "undecided", true);
+        AUTO_JSON json_t *advice =
+            metric_advice(spec->objective.metric, log, spec->text);
+        if (json_object_get(advice, "suggestion") != NULL) {
+            IGNORE_ERR(json_object_update(objective, advice), "both are objects");
+        }
     } else if (!found && strcmp(end, "ended") == 0) {
         put_advice(spec, log, names, objective);
     }

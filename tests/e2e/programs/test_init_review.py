@@ -19,6 +19,7 @@ LR = "p.add_argument('--lr', type=float, default=0.01)\n"
 CITIES = "p.add_argument('-n', '--cities', type=int, required=True)\n"
 SCORES = "print(f'precision={a.lr} recall={1 - a.lr} score={2 * a.lr}')"
 LOSS = "print('val_loss=%s' % len(str(vars(a))))"
+PROMPTS = (b"accepts> ", b"which> ", b"max> ")
 
 
 def converse(lab: Any, words: str, *answers: str, status: int = 0,
@@ -26,7 +27,7 @@ def converse(lab: Any, words: str, *answers: str, status: int = 0,
     """Gives each answer at the next prompt. Returns the output between the answers."""
     command = shell % f"{shlex.quote(WINNOW)} init --force {words}"
     terminal = Terminal(["/bin/sh", "-c", command], cwd=lab.folder, env=lab.env)
-    return terminal.converse((b"accepts> ", b"which> "), answers, status)
+    return terminal.converse(PROMPTS, answers, status)
 
 
 def has(text: str, *parts: str) -> None:
@@ -40,10 +41,12 @@ def objective(lab: Any) -> None:
             (("3 min best\n", "\n"), "score, goal: min, read: best", False),
             (("min\n", "max nothing\n", "min recall\n", "1\n", "\n"),
              "precision, goal: max", False),
+            (("3\n", "\n", "y\n", "min\n", "Yes\n"), "score, goal: min", False),
             (("\n",), "precision, goal: max", False),
             (("\x04",), "precision, goal: max", True)):
         screens = converse(lab, "--try python3 train.py", *answers)
-        has(screens[0], "1 (*)? precision  last  precision=0.01 recall=0.99")
+        has(screens[0], "1 (*)? precision  0.01      precision=0.01 recall=0.99",
+            "Maximise precision (now 0.01).", "2 ( )  recall     0.99")
         has(lab.read("sweep.yaml"), "metric: " + chosen)
         equal("CHECK" in lab.read("sweep.yaml"), is_marked)
 
@@ -57,6 +60,35 @@ p.add_argument('--kind', default='a')""", LOSS))
     has(lab.read("sweep.yaml"), "train.py -n {cities} {--fast} --kind={kind}\n",
         "cities: {int: [10, 20]}", "kind: {choice: [a, b], guess: a}", "guess: true")
     lab.winnow("plan", "sweep.yaml")
+
+
+def budget_and_lists(lab: Any) -> None:
+    lab.write("train.py", TRAIN % (LR + CITIES + "p.add_argument('--out', default='o')", LOSS))
+    screens = converse(lab, "python3 train.py -n 50", "trials 0\n", "time 2\n", "time 2h\n",
+                       "2,3 trials 7\n", "y\n")
+    has(screens[0], "Run 60 trials.", "Also: 4 out")
+    has(screens[3], "Run trials within 2h.")
+    has(lab.read("sweep.yaml"), "budget: {trials: 7, time: 2h}", "train.py -n {cities}\n")
+
+
+def interrupted_training(lab: Any) -> None:
+    """One epoch, which is not flushed. A second run would never reach the review."""
+    log = "with open('gol'[::-1] + '.csv', 'w') as f: f.write('epoch,v' + 'al_auc\\n1,0.7\\n')"
+    for code, answers, sentence, written in (
+            ("", (), "train_acc at the last step (now 0.25)", "metric: train_acc"),
+            ("", ("min final\n",), "final at the last step (no value", "metric: final"),
+            (log, (), "Maximise val_auc", "csv: log.csv")):
+        lab.write("train.py", TRAIN % (LR, code + """
+print('cca_niart'[::-1] + '=0.25', 'and so on ' * 9 + 'to the end')
+import time; time.sleep(3600)"""))
+        terminal = Terminal([WINNOW, "init", "--force", "--try", "python3", "train.py"],
+                            (24, 200), cwd=lab.folder, env=lab.env)
+        terminal.expect("Ctrl-C goes on with: train_acc 0.25")
+        terminal.type("\n")
+        terminal.process.send_signal(signal.SIGINT)  # typing it would discard the Enter
+        screens = terminal.converse(PROMPTS, (*answers, "\n"))
+        has(screens[-2], sentence, "60 trials of at least", "to the end")
+        has(lab.read("sweep.yaml"), written, "pruner: auto")
 
 
 def help_is_read_once(lab: Any) -> None:
@@ -106,5 +138,6 @@ def many_options_fit_the_screen(lab: Any) -> None:
     has(screens[2], "102 [x]  knob99")
 
 
-main(objective, settings, help_is_read_once, no_known_hyperparameter,
+main(objective, settings, budget_and_lists, interrupted_training,
+     help_is_read_once, no_known_hyperparameter,
      scripts_are_asked_only_about_the_objective, many_options_fit_the_screen)

@@ -96,7 +96,7 @@ def goals(lab):
                                           (once, ("--minimize", "CV score"), "min", False)):
         said = init(lab, code, *options).err
         assert f"goal: {goal}," in key_of(lab, "objective")
-        equal(("CHECK" in lab.read("sweep.yaml"), f"? goal: {goal}" in said),
+        equal(("CHECK" in lab.read("sweep.yaml"), "The goal is a guess" in said),
               (is_guess, is_guess), said)
 
 
