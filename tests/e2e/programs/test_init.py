@@ -82,7 +82,8 @@ print(f"val_loss={args.lr + args.beta}")
 """)
     draft = Draft(lab)
     equal(draft.searched, ["lr", "gamma", "hidden", "act"])
-    equal((draft.offered, draft.guessed), (["heads", "beta", "dummy"], ["gamma"]))
+    equal((draft.offered, draft.guessed), (["heads", "beta"], ["gamma"]))
+    assert re.search(r"Also: \d+ dummy", draft.err), draft.err
     draft.has("[12, 24, 48, 96]", '["025", "1.50", 7]')
     for name, why in (("dropout", "the source never reads"), ("momentum", "declared without type"),
                       ("batch_size", "the program overwrites"), ("bias", "even `False` is parsed")):
