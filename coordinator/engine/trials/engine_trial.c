@@ -698,7 +698,8 @@ static bool attempt_is_agents(const struct attempt *attempt,
 bool checkpoint_is_over(const struct trial *trial, const struct agent *agent)
 {
     enum checkpoint_kind kind = trial->sweep->spec->run.checkpoint;
-    bool moved = kind == CHECKPOINT_LOCAL && trial->joined != NULL
+    bool is_back = trial->live != NULL && trial->live->agent == agent;
+    bool moved = kind == CHECKPOINT_LOCAL && !is_back && trial->joined != NULL
                  && trial->joined->holder != NULL && trial->joined->holder != agent;
     bool may_continue =
         trial->state == TRIAL_FAILED || trial->cut_by_stop || trial->stopped_alone;
