@@ -7,7 +7,7 @@
 #include "agent/trial_env.h"
 
 #include <string.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
 #include "agent/container.h"
 #include "agent/helper/protocol.h"
@@ -335,6 +335,26 @@ static void change_experiment(const struct trial_env *env,
     env_texts_add(changes, env->has_tracking ? name : id);
 }
 
+/* A file of the working directory, whose copy may not have been made yet. */
+static char *original_path(const struct trial_words *words, const char *name)
+{
+    return words->original_root == NULL
+               ? fsx_path_join(words->work_dir, name)
+               : mem_printf("%s%s/%s", words->original_root,
+                            words->work_dir + strlen(words->project_root), name);
+}
+
+/* `uv run` would install the copy into the user's environment, in place of the project.
+ */
+static void protect_venv(const struct trial_words *words, struct env_texts *changes)
+{
+    AUTO_FREE char *near = original_path(words, ".venv");
+    AUTO_FREE char *top = fsx_path_join(words->original_root, ".venv");
+    if (access(near, F_OK) == 0 || access(top, F_OK) == 0) {
+        env_texts_add(changes, "UV_NO_SYNC=1");
+    }
+}
+
 static void add_inherited(struct trial_launch *launch,
                           const struct trial_env *env,
                           const struct trial_words *words)
@@ -357,6 +377,7 @@ static void add_inherited(struct trial_launch *launch,
     if (words->original_root != NULL && !in_container) {
         AUTO_FREE char *hook = mem_printf("%s/" IMPORT_HOOK_DIR, env->bin_dir);
         trial_add_python_hook(env, words, hook, &changes);
+        protect_venv(words, &changes);
     }
     trial_wandb_variables(env, words, &changes);
     if (words->wandb_path != NULL) {
@@ -459,12 +480,12 @@ static void add_word(struct trial_launch *launch, const char *word)
 /* uv reads a script's inline metadata (PEP 723) only if no interpreter precedes it. */
 static bool uv_needs_script(const struct python_command *python,
                             const char *target,
-                            const char *work_dir)
+                            const struct trial_words *words)
 {
     if (!python->uses_uv || python->has_interpreter || !script_is_file(target)) {
         return false;
     }
-    AUTO_FREE char *path = fsx_path_join(work_dir, target);
+    AUTO_FREE char *path = original_path(words, target);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)PAYLOAD_MAX);
     return fsx_read_file(target[0] == '/' ? target : path, &text, NULL) != ERR_OK
            || strstr(strbuf_cstr(&text), "# /// script") != NULL;
@@ -478,7 +499,7 @@ static void add_command(struct trial_launch *launch,
     launch->has_launcher =
         words->launcher != NULL
         && python_command_parse((const char *const *)argv->words, argv->len, &python)
-        && !uv_needs_script(&python, argv->words[python.target], words->work_dir);
+        && !uv_needs_script(&python, argv->words[python.target], words);
     for (size_t i = 0; i < argv->len; i++) {
         if (launch->has_launcher && i == python.target) {
             if (!python.has_interpreter) {

@@ -35,6 +35,7 @@ def outputs(command: str, script: str, *packages: str) -> list[list[str]]:
     lab.write("project/train.py", script)
     for name in "library", *packages:
         lab.write(f"site-packages/{name}/__init__.py", "import os\npid = os.getpid()\n")
+    lab.write("project/.venv/pyvenv.cfg", "")
     lab.env["PYTHONPATH"] = lab.path("site-packages")
     lab.winnow("run", lab.write("project/sweep.yaml", f"""sweep: 1
 name: s
@@ -43,6 +44,7 @@ objective: {{metric: value}}
 space: {{n: {{int: [0, 2]}}}}
 search: {{sampler: grid}}
 run: {{preload: true}}
+keep_files: true
 """), "--slots=1", "--http=none", "-q")
     return [lab.winnow("logs", f"s/{number}").out.splitlines()[:-1] for number in range(3)]
 
@@ -53,6 +55,7 @@ def check_uv() -> None:
     equal(outputs("bin/uv run train.py", SCRIPT), preloaded)
     equal(outputs("bin/uv run python train.py", with_metadata), preloaded)
     equal(outputs("bin/uv run train.py", with_metadata), [["uv read train.py", "True"]] * 3)
+    equal(outputs("sh -c 'echo $UV_NO_SYNC; echo value=1'", ""), [["1"]] * 3, "a linked .venv")
 
 
 def check_jax() -> None:
