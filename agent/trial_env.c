@@ -7,6 +7,7 @@
 #include "agent/trial_env.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/container.h"
