@@ -18,9 +18,11 @@ from . import state
 from .imports import Imports
 from .observer import Step
 from .plan import modules_in, write_file
-from .request import Request, is_library_directory
+from .request import TRIAL_VARIABLES, Request, is_library_directory
 
 RESTART_FILE = "winnow-restart"  # agent/trial_preload.c
+# Set by the agent and `winnow optuna`. They count only if an import asks for one by name.
+OWN_VARIABLES = (*TRIAL_VARIABLES, "MLFLOW_")
 BOOTSTRAP: Any = getattr(importlib, "_bootstrap")
 
 
@@ -121,7 +123,7 @@ class Checker:
                 return state.describe(key)
         if step.lists_variables or step.native:
             changed = {name for name, _ in os.environ.items() ^ step.variables.items()}
-            for name in sorted(changed - self.request.variables.keys()):
+            for name in sorted(name for name in changed if not name.startswith(OWN_VARIABLES)):
                 if step.lists_variables or any(mentions(path, name) for path in step.native):
                     return name
         if sys.path != self.path:

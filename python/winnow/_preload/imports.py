@@ -16,8 +16,8 @@ from . import state
 from .generators import Generators, is_seeded
 from .observer import Observer, Step
 from .plan import Plan
-from .recorder import Libraries
-from .request import LIBRARY_DIRECTORIES, Request
+from .recorder import Libraries, is_in_packages
+from .request import Request
 
 # They have no position that trials would share.
 SHARED_DEVICES = {"/dev/null", "/dev/random", "/dev/urandom"}
@@ -73,8 +73,7 @@ def has_children() -> bool:
 
 def is_standard(name: str) -> bool:
     file = getattr(sys.modules[name], "__dict__", {}).get("__file__")
-    return name in sys.builtin_module_names or (
-        isinstance(file, str) and LIBRARY_DIRECTORIES.isdisjoint(file.split("/")))
+    return name in sys.builtin_module_names or (file is not None and not is_in_packages(file))
 
 
 def holds_directory(name: str, directory: str) -> bool:

@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from . import state
+from .recorder import add_audit_hook
 from .request import is_library_directory
 
 LIST_READERS = """__contains__ __getitem__ __len__ __iter__ __reversed__ __add__ __eq__ __repr__
@@ -118,8 +119,7 @@ class Observer:
     @contextlib.contextmanager
     def installed(self) -> Iterator[None]:
         environment, argv, stat = type(os.environ), sys.argv, os.stat
-        hook: Any = functools.partial(self.audit)
-        sys.addaudithook(hook)
+        stop_auditing = add_audit_hook(self.audit)
         setattr(os.environ, "__class__", self.observed_environment(environment))
         vars(os)["stat"] = functools.wraps(stat)(functools.partial(self.stat, stat))
         sys.argv = self.argv
@@ -127,4 +127,4 @@ class Observer:
         yield
         sys.meta_path.remove(self)
         os.environ.__class__, sys.argv, os.stat = environment, argv, stat
-        hook.__setstate__((slice, (), None, None))  # it cannot be removed, but it can be quick
+        stop_auditing()

@@ -2,6 +2,7 @@
 """Adds to a plan what a running script imports, and the constant variables that it sets first."""
 from __future__ import annotations
 
+import functools
 import linecache
 import os
 import sys
@@ -13,12 +14,24 @@ from types import FrameType
 from typing import Any
 
 from .plan import Plan, checksum
-from .request import Request, is_library_directory
+from .request import LIBRARY_DIRECTORIES, Request, is_library_directory
 
 # A trial may be killed at any time, so the plan is saved as it grows.
 SAVE_EVERY_MODULES = 100
 # After this long without an import, preloading would gain little, and a restart lose much.
 LATE_SECONDS = 30
+OWN_CODE = os.path.dirname(os.path.dirname(__file__))
+
+
+def add_audit_hook(function: Callable[[str, Any], None]) -> Callable[[], None]:
+    """Returns a function that ends it. A hook cannot be removed, but it can be made trivial."""
+    hook: Any = functools.partial(function)
+    sys.addaudithook(hook)
+    return functools.partial(hook.__setstate__, (slice, (), None, None))
+
+
+def is_in_packages(file: object) -> bool:
+    return not LIBRARY_DIRECTORIES.isdisjoint(str(file).split("/"))
 
 
 class Libraries:
@@ -88,12 +101,43 @@ class Recorder:
         self.known = {step["module"] for step in plan.steps}
         self.constants: list[tuple[str, str, str]] = []  # set since the previous step
         self.last_import = time.monotonic()
+        self.has_written = False
 
     def install(self) -> None:
         if self.plan.is_new:
             self.save()
         sys.meta_path.insert(0, self)
         setattr(os, "putenv", self.watched(os.putenv))  # os.environ calls it
+
+    def watch_writes(self) -> Recorder:
+        """A restarted trial would find what it had written, and might fail or resume. So no later
+        import may be preloaded, unless the file ends with the attempt."""
+        names = "WINNOW_TMP", "WINNOW_COPY"
+        private = ("/dev/", *(f"{os.environ[name]}/" for name in names if name in os.environ))
+
+        def audit(event: str, arguments: Any) -> None:
+            if event == "os.mkdir" or (event == "open" and arguments[2] & os.O_ACCMODE):
+                path = arguments[0]
+                if not isinstance(path, int) and self.is_by_project(sys._getframe().f_back):
+                    self.has_written |= not os.path.realpath(os.fsdecode(path)).startswith(private)
+            if self.has_written or time.monotonic() > self.last_import + LATE_SECONDS:
+                stop()
+
+        stop = add_audit_hook(audit)
+        return self
+
+    def is_by_project(self, frame: FrameType | None) -> bool:
+        """Directly, or through the standard library."""
+        while frame is not None:
+            name, file = str(frame.f_globals.get("__name__")), frame.f_code.co_filename
+            if name.startswith(("importlib", "_frozen_importlib", "tempfile", "_winnow_preload")):
+                return False
+            if not self.libraries.has_frame(frame) and not file.startswith(OWN_CODE):
+                return True
+            if is_in_packages(file):
+                return False
+            frame = frame.f_back
+        return False
 
     def save(self) -> None:
         if os.getpid() == self.pid:
@@ -131,7 +175,7 @@ class Recorder:
                 break
             if (spec := finder.find_spec(name, path, target)) is not None:
                 if self.libraries.has_spec(spec):
-                    self.add_step(name, caller)
+                    self.add_step(name, spec, caller)
                 elif spec.has_location and spec.origin is not None:
                     self.add_project_file(spec.origin)
                 return spec
@@ -145,8 +189,13 @@ class Recorder:
             self.plan.checksums[self.relative(path)] = checksum(path)
             self.save()
 
-    def add_step(self, name: str, caller: FrameType) -> None:
+    def add_step(self, name: str, spec: ModuleSpec, caller: FrameType) -> None:
         if name in self.known or self.plan.reason:
+            return
+        if self.has_written:
+            if is_in_packages(spec.origin):
+                self.plan.reason = f"the script creates files before it imports '{name}'"
+                self.save()
             return
         self.known.add(name)
         self.plan.steps.append({

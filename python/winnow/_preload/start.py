@@ -80,7 +80,7 @@ def run(request: Request) -> None:
         return
     if not plan.steps and not plan.reason:  # also if the first trial was killed too early
         announce("new interpreter: no imports of the script were known yet")
-        Recorder(plan, request).install()
+        Recorder(plan, request).watch_writes().install()
         script.run(request)
         return
     while plan.steps:

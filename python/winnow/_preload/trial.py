@@ -101,5 +101,5 @@ def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
 def begin(request: Request, preloaded: Preloaded) -> None:
     _skip_native_destructors()
     _preloaded_names.extend(sys.modules.keys() - {"__main__", "__mp_main__", "builtins", "sys"})
-    Recorder(preloaded.imports.plan, request).install()
+    Recorder(preloaded.imports.plan, request).watch_writes().install()
     Checker(preloaded.imports, request).install()

@@ -391,10 +391,13 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
     row("loads a standard module that some trials import first",
         'if N:\n    import argparse\nos.environ["BACKEND"] = "jax"\n' + PRINTS, "read jax",
         library="import argparse\n" + READS),
+    row("follows a directory that a restart would find", "os.makedirs(f'out/{N}')\n"
+        "os.environ['BACKEND'] = f'b{N}'\n" + PRINTS, "read b1", library=READS,
+        start="preloaded, but only in part: the script creates files before it imports 'lib'"),
     row("parses the options", PRINTS, "read 1", command="PYTHON train.py {n}",
         library="import sys\nvalue = sys.argv[1]", start=cut("reads the command line")),
     row("reads a file of the project", "open('n.txt', 'w').write(str(N))\n" + PRINTS, "read 2",
-        library="value = open('n.txt').read()", keys=IN_PLACE, **restarts("'n.txt'")),
+        library="value = open('n.txt').read()", keys="keep_files: true", **restarts("'n.txt'")),
     row("keeps a stream", "import io\nsys.stdout = mine = io.StringIO()\nimport lib\n"
         "print(lib.stream is mine, file=sys.stderr)", "True",
         library="from sys import stdout as stream", **restarts("sys.stdout")),

@@ -70,6 +70,7 @@ command: {sys.executable} train.py --n={{n}}
 objective: {{metric: value}}
 space: {{n: {{int: [0, {TRIALS - 1}]}}}}
 search: {{sampler: grid}}
+keep_files: true
 """
 DRAWN = r"\d\.\d{6,}(?:e-\d+)?"
 SEEDED = {repr(generator.random()) for generator in map(random.Random, range(TRIALS))
