@@ -43,7 +43,7 @@
     X(LEAD_TIME, "lead-time", 0, "TIME",                                               \
       "signal trials to checkpoint this long before the end (default 45s)")            \
     X(POOL, "pool", 0, "KIND",                                                         \
-      "run trials as jobs: slurm, srun, kubernetes, ssh, ray, pbs, lsf or a program")  \
+      "run as jobs of slurm, srun, kubernetes, ssh, ray, pbs, lsf or a program")       \
     X(NAME, "name", 0, "NAME", "name of the pool (default: its kind)")                 \
     X(PARTITION, "partition", 0, "NAME",                                               \
       "Slurm partition (default: the cluster's default)")                              \

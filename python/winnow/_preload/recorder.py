@@ -113,7 +113,7 @@ class Recorder:
         """A restarted trial would find what it had written, and might fail or resume. So no later
         import may be preloaded, unless the file ends with the attempt."""
         names = "WINNOW_TMP", "WINNOW_COPY"
-        private = ("/dev/", *(f"{os.environ[name]}/" for name in names if name in os.environ))
+        private = (os.devnull, *(f"{os.environ[name]}/" for name in names if name in os.environ))
 
         def audit(event: str, arguments: Any) -> None:
             if event == "os.mkdir" or (event == "open" and arguments[2] & os.O_ACCMODE):

@@ -397,7 +397,8 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
     row("parses the options", PRINTS, "read 1", command="PYTHON train.py {n}",
         library="import sys\nvalue = sys.argv[1]", start=cut("reads the command line")),
     row("reads a file of the project", "open('n.txt', 'w').write(str(N))\n" + PRINTS, "read 2",
-        library="value = open('n.txt').read()", keys="keep_files: true", **restarts("'n.txt'")),
+        library="value = open('n.txt').read()", files={"n.txt": ""},
+        keys="keep_files: true", **restarts("'n.txt'")),
     row("keeps a stream", "import io\nsys.stdout = mine = io.StringIO()\nimport lib\n"
         "print(lib.stream is mine, file=sys.stderr)", "True",
         library="from sys import stdout as stream", **restarts("sys.stdout")),
