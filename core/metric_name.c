@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* metric_name.c – matches metric names against lists of words. A word is a run of
- * letters, so `acc` is in "val/acc1" but not in "accumulated". */
+ * letters, so `acc` is in "val/acc1" and "valAcc" but not in "accumulated". */
 #include "core/metric_name.h"
 
 #include "base/ascii.h"
@@ -36,13 +36,32 @@ static const char *const bookkeeping_words[] = { "timestamp", "runtime",  "secon
 static const char *const objective_names[] = { "value", "objective",
                                                "objective_value" };
 
+bool name_splits_at(struct str name, size_t at)
+{
+    if (at == 0 || !ascii_is_upper(str_at(name, at))) {
+        return false;
+    }
+    /* "LRate" and "GPUs" are single words. */
+    return !ascii_is_upper(name.ptr[at - 1])
+           || (at > 1 && ascii_is_upper(name.ptr[at - 2])
+               && ascii_is_lower(str_at(name, at + 1))
+               && ascii_is_lower(str_at(name, at + 2)));
+}
+
+static bool ends_word(struct str name, size_t at)
+{
+    return !ascii_is_letter(str_at(name, at)) || name_splits_at(name, at);
+}
+
+/* A match may span capitals, as in "mAP" and "IoU". */
 static bool has_part(struct str name, const char *word, bool whole)
 {
     size_t len = strlen(word);
     for (size_t at = 0; at + len <= name.len; at++) {
         if (ascii_lower(name.ptr[at]) == word[0]
-            && (!whole || at == 0 || !ascii_is_letter(name.ptr[at - 1]))
-            && !ascii_is_letter(str_at(name, at + len))
+            && (!whole || at == 0 || !ascii_is_letter(name.ptr[at - 1])
+                || name_splits_at(name, at))
+            && ends_word(name, at + len)
             && str_eq_nocase_c(str_sub(name, at, len), word)) {
             return true;
         }
@@ -100,9 +119,9 @@ struct name_words {
 static struct name_words classify_words(struct str name)
 {
     struct name_words found = { .step = false };
-    for (size_t at = 0; at < name.len; at++) {
-        size_t begin = at;
-        while (ascii_is_letter(str_at(name, at))) {
+    for (size_t at = 0; at < name.len;) {
+        size_t begin = at++;
+        while (ascii_is_letter(name.ptr[begin]) && !ends_word(name, at)) {
             at++;
         }
         struct str word = str_sub(name, begin, at - begin);

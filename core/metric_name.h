@@ -6,6 +6,9 @@
 
 #include "base/base.h"
 
+/* Whether a capital at `at` starts a new word, as in "valAcc" and "AUCScore". */
+bool name_splits_at(struct str name, size_t at);
+
 /* Whether greater is better, judging by the name; *known_out: the name suggests
  * a goal. */
 bool metric_is_max(struct str name, bool *known_out);

@@ -224,6 +224,51 @@ static enum err_code decide_all(struct writer *w, struct err *err)
     return ERR_OK;
 }
 
+/* ---- the seed ---- */
+
+/* Of several, only a plain `seed` is known to be the main one. */
+static struct setting *find_seed(const struct settings *settings)
+{
+    struct setting *found = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < settings->list.len; i++) {
+        struct setting *setting = &settings->list.ptr[i];
+        if (str_eq_nocase_c(str_from(setting->flag + strspn(setting->flag, "-")),
+                            "seed")) {
+            return setting;
+        }
+        if (meaning_has_name(
+                setting,
+                "seed random_seed manual_seed rng_seed random_state seed_everything")) {
+            found = setting;
+            count++;
+        }
+    }
+    return count == 1 ? found : NULL;
+}
+
+void command_draft_seed(struct inference *init)
+{
+    struct setting *seed = find_seed(&init->settings);
+    int64_t value = 0;
+    /* With None or -1, the program varies its seed itself. */
+    if (seed == NULL || num_parse_i64(str_from(seed->default_value), &value) != ERR_OK
+        || value < 0 || value > INT32_MAX) {
+        return;
+    }
+    bool takes_any_integer = (seed->type == SETTING_INT || seed->type == SETTING_ANY)
+                             && !seed->many && !seed->appends && seed->choices_len == 0;
+    bool has_route = seed->form == FORM_ENTRY
+                         ? seed->key != NULL
+                         : seed->form != FORM_POSITIONAL || seed->given;
+    if (takes_any_integer && has_route && seed->excluded == NULL) {
+        seed->assigned = "{seed}";
+        draft_add_key(&init->draft, "repeats",
+                      draft_keep(&init->draft, "{seeds: [%d]}", (int)value),
+                      "the seed of all trials; `winnow confirm` tries others");
+    }
+}
+
 /* ---- parameters ---- */
 
 /* "0.1; initial learning rate", for the line of a parameter. */

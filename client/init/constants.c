@@ -23,8 +23,13 @@ list_constants(struct inference *init, json_t **out, struct err *err)
         }
     }
     vec_push(&arguments, NULL);
+    const json_t *report = json_array_get(init->input.reports, 0);
+    AUTO_STRBUF struct strbuf imported = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t i = 0; facts_item(report, "imported", i) != NULL; i++) {
+        strbuf_addf(&imported, "%s\n", facts_item(report, "imported", i));
+    }
     enum err_code code =
-        probe_run(&init->program, arguments.ptr, STR_LIT(""), out, err);
+        probe_run(&init->program, arguments.ptr, strbuf_str(&imported), out, err);
     if (code == ERR_OK && json_str(*out, "unreadable") != NULL) {
         return err_set(err, ERR_INVALID, "cannot read '%s': %s", file_of(init),
                        json_str(*out, "unreadable"));
@@ -102,6 +107,7 @@ void constants_read(struct inference *init)
         init->warn("%s", err.msg);
         return;
     }
+    init->imports_dynamically = json_flag(result, "imports_dynamically");
     const json_t *constants = json_object_get(result, "constants");
     for (size_t i = 0; i < json_array_size(constants); i++) {
         const json_t *constant = json_array_get(constants, i);

@@ -100,6 +100,7 @@ struct inference {
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
                                   */
     bool is_hydra;
+    bool imports_dynamically;     /* so a trial may show more constants */
     bool uses_script_runner;      /* the command starts with `winnow script` */
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
     const char *config;        /* the file that each trial gets a copy of; NULL: none */
@@ -173,6 +174,9 @@ void objective_add_source(struct inference *init,
 
 /* ---- command_draft.c: drafts the command and the search space of a sweep file from
  * the user's command and the program's settings. */
+
+/* Passes `{seed}` with its present value, as it may also split the data. */
+void command_draft_seed(struct inference *init);
 
 /* Fills in the command, the space and the result's list of settings. The
  * user's arguments keep their order and spelling; hyperparameters among them are

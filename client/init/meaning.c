@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "base/glob.h"
+#include "core/metric_name.h"
 #include "core/vocabulary.h"
 
 enum {
@@ -170,11 +171,7 @@ static struct str snake_case(struct str text, char name[NAME_SIZE])
         if (!ascii_is_alnum(c)) {
             continue;
         }
-        bool starts_word =
-            len > 0
-            && (!ascii_is_alnum(text.ptr[i - 1])
-                || (ascii_is_upper(c) && ascii_is_lower(text.ptr[i - 1])));
-        if (starts_word) {
+        if (len > 0 && (!ascii_is_alnum(text.ptr[i - 1]) || name_splits_at(text, i))) {
             name[len++] = '_';
         }
         name[len++] = ascii_lower(c);

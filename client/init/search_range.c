@@ -15,6 +15,41 @@ enum {
 
 /* ---- numbers ---- */
 
+#define INTERVAL "^\\{(?:float|int): \\[(?<low>.*), (?<high>.*)\\]"
+
+static void
+put_interval(const char *kind, double low, double high, bool log, struct strbuf *out)
+{
+    strbuf_addf(out, "{%s: [", kind);
+    number_print(low, out);
+    strbuf_adds(out, ", ");
+    number_print(high, out);
+    strbuf_addf(out, "]%s}", log && low > 0 ? ", scale: log" : "");
+}
+
+/* Widens an interval to the present value, unless the program would reject that as an
+ * argument. Lists are built around the value, or are all that the program accepts. */
+static void
+include_value(const struct setting *setting, struct str text, struct strbuf *range)
+{
+    struct pattern_match match;
+    double value = 0;
+    double low = 0;
+    double high = 0;
+    bool integer = str_starts(strbuf_str(range), STR_LIT("{int"));
+    bool log = str_ends(strbuf_str(range), STR_LIT("log}"));
+    if (num_parse_f64(text, &value) != ERR_OK || value < setting->low
+        || value > setting->high || (integer && value != floor(value))
+        || !find(INTERVAL, strbuf_str(range), &match)
+        || num_parse_f64(match.groups[0], &low) != ERR_OK
+        || num_parse_f64(match.groups[1], &high) != ERR_OK) {
+        return;
+    }
+    strbuf_reset(range);
+    put_interval(integer ? "int" : "float", fmin(low, value), fmax(high, value), log,
+                 range);
+}
+
 static void put_range(const struct setting *setting,
                       const char *kind,
                       double low,
@@ -24,11 +59,7 @@ static void put_range(const struct setting *setting,
 {
     low = setting->low > low ? setting->low : number_round(low, DIGITS);
     high = fmax(low, setting->high < high ? setting->high : number_round(high, DIGITS));
-    strbuf_addf(out, "{%s: [", kind);
-    number_print(low, out);
-    strbuf_adds(out, ", ");
-    number_print(high, out);
-    strbuf_addf(out, "]%s}", log && low > 0 ? ", scale: log" : "");
+    put_interval(kind, low, high, log, out);
 }
 
 /* Powers of two from a quarter of the default to four times the default. */
@@ -87,7 +118,7 @@ static void put_reaching(const struct setting *setting,
                          struct strbuf *out)
 {
     if (default_value > 0) {
-        put_range(setting, "float", fmin(default_value, reach / 1e4), reach, true, out);
+        put_range(setting, "float", reach / 1e4, reach, true, out);
         return;
     }
     strbuf_adds(out, "[0");
@@ -266,6 +297,7 @@ void search_range_for_number(const struct setting *setting,
     if (meaning == NULL || !put_meant_number(meaning, setting, default_value, value)) {
         put_any_number(setting, default_value, value);
     }
+    include_value(setting, default_value, value);
     if (value->len == 0) {
         strbuf_addf(value, "[%.*s]", STR_ARG(default_value));
     }
@@ -412,6 +444,7 @@ struct range_choice search_range_choose(const struct setting *setting,
     if (!fits && (setting->many || !put_all_values(setting, value))) {
         put_any_number(setting, text, value);
     }
+    include_value(setting, text, value);
     const char *why = meaning != NULL ? meaning->why : NULL;
     const char *unlikely =
         meaning == NULL || why != NULL ? meaning_excluded(setting) : NULL;
@@ -524,8 +557,7 @@ enum err_code search_range_parse(const struct setting *setting,
 char *search_range_text(const char *value)
 {
     struct pattern_match match;
-    if (find("^\\{(?:float|int): \\[(?<low>.*), (?<high>.*)\\]", str_from(value),
-             &match)) {
+    if (find(INTERVAL, str_from(value), &match)) {
         return mem_printf("%.*s..%.*s%s", STR_ARG(match.groups[0]),
                           STR_ARG(match.groups[1]),
                           str_ends(str_from(value), STR_LIT("log}")) ? " log" : "");

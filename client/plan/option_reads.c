@@ -71,6 +71,20 @@ json_t *option_reads_saves(const char *home)
     return saves;
 }
 
+json_t *option_reads_imports(const char *home)
+{
+    AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_COMPILED struct pattern *event = find_compile("\nimported (?<path>.+)");
+    struct pattern_match match = { .end = 0 };
+    json_t *paths = json_array();
+    bool is_read = input_file_read(home, "events", &events);
+    while (is_read && find_next(event, strbuf_str(&events), &match)) {
+        AUTO_FREE char *path = mem_printf("%.*s", STR_ARG(match.groups[0]));
+        json_push(paths, json_utf8(path));
+    }
+    return paths;
+}
+
 void option_reads_mark(const char *home, json_t *delivery)
 {
     AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);

@@ -9,15 +9,17 @@ import json
 import keyword
 import os
 import re
+import sys
 import tokenize
-from typing import Any, Callable, Iterator, NamedTuple, Tuple
+from typing import Any, Callable, Iterable, Iterator, NamedTuple, Tuple
 
 from . import keywords, notebook
-from .source import Source
+from .source import Source, is_main_guard
 
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 ASSIGNED_ELSEWHERE = "the program also assigns it elsewhere"
 SETTINGS_MODULE = r"(?i)conf|cfg|settings|param|constants"
+DYNAMIC_IMPORT = r"import_module|__import__|spec_from_file_location|sys\.path"
 Position = Tuple[int, int]  # row and byte
 Edit = Tuple[Position, Position, str]
 
@@ -234,12 +236,31 @@ def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
     return b"\n".join(lines).decode()
 
 
-def own_modules(script: str) -> dict[str, str]:
-    """The paths of the modules in the script's directory that it imports, by their names."""
-    root = os.path.dirname(os.path.realpath(script))
-    paths = [path for path in list(Source(script, []).trees)[1:] if path.startswith(root + os.sep)]
+def imports_dynamically(source: Source) -> bool:
+    return bool(re.search(DYNAMIC_IMPORT, source.text))
+
+
+def own_modules(script: str, files: Iterable[str]) -> dict[str, str]:
+    """The real paths of the other files in the script's directory, by their module names."""
+    script = os.path.realpath(script)
+    root = os.path.dirname(script)
+    paths = [path for path in map(os.path.realpath, files)
+             if path.startswith(root + os.sep) and path != script and os.path.isfile(path)]
     return {re.sub(r"(/__init__)?\.py$", "", os.path.relpath(path, root)).replace("/", "."): path
             for path in paths}
+
+
+def settable_modules(script: str, tree: ast.AST, names: list[str]) -> dict[str, str]:
+    """With dynamic imports, a name that means nothing in the script may start with any module."""
+    source = Source(script, [])
+    files = list(source.trees)
+    for name in names if imports_dynamically(source) else []:
+        *parts, wanted = name.split(".")
+        base = os.path.dirname(files[0])
+        for part in [] if matching(find_places(tree, wanted), name) else parts:
+            base = os.path.join(base, part)
+            files += [base + ".py", os.path.join(base, "__init__.py")]
+    return own_modules(script, files)
 
 
 def split_values(script: str, tree: ast.AST,
@@ -247,7 +268,7 @@ def split_values(script: str, tree: ast.AST,
     """Returns the values for the script itself, and the new text of modules by their paths."""
     places = find_places(tree)
     others = [name for name in values if "." in name and not matching(places, name)]
-    modules = own_modules(script) if others else {}
+    modules = settable_modules(script, tree, others) if others else {}
     rest, texts = dict(values), {}
     for module in sorted(modules, reverse=True):  # a package follows its modules
         own = {name[len(module) + 1:]: rest.pop(name) for name in others
@@ -323,13 +344,16 @@ def positional_places(tree: ast.AST, imported: dict[str, list[str]]) -> Iterator
 
 
 def describe(tree: ast.AST, configs: list[str], reads: set[object],
-             imported: dict[str, list[str]]) -> Iterator[dict[str, Any]]:
+             imported: dict[str, list[str]], is_main: bool) -> Iterator[dict[str, Any]]:
     """The settings for `winnow init`. `imported` has the signatures in the program's modules."""
     loaded = {place.name: place for path in configs if config_loaders(tree)
               for place in find_places(ast.parse(read_code(path)))}
     imports, places = keywords.imported_names(tree), find_places(tree)
     places += [one for one in positional_places(tree, imported) if not matching(places, one.name)]
-    for place in places:
+    # They still count in the numbering of names.
+    skipped = {node for guard in ast.walk(tree) if isinstance(guard, ast.If) and not is_main
+               and is_main_guard(guard) for line in guard.body for node in ast.walk(line)}
+    for place in (one for one in places if one.owner not in skipped):
         value = ast.literal_eval(loaded.get(place.name, place).node)
         callee = ".".join(path_of(place.owner.func)) if isinstance(place.owner, ast.Call) else ""
         incidental = callee not in ("", "dict") or isinstance(place.scope, FUNCTIONS)
@@ -342,14 +366,23 @@ def describe(tree: ast.AST, configs: list[str], reads: set[object],
                    "excluded": why_no_effect(place, reads)}
 
 
-def describe_program(script: str, tree: ast.AST, configs: list[str]) -> Iterator[dict[str, Any]]:
+def files_that_run(source: Source, observed: list[str]) -> list[str]:
+    """A trial that does not show the script itself was not observed."""
+    static, ran = list(source.trees), [os.path.realpath(path) for path in observed]
+    if static[0] not in ran:
+        return static
+    return ran if imports_dynamically(source) else [path for path in static if path in ran]
+
+
+def describe_program(tree: ast.AST, modules: dict[str, str],
+                     configs: list[str]) -> Iterator[dict[str, Any]]:
     """Arguments and local variables of modules are details of the model, unless the module is
     there to hold the settings. Those of known libraries are not."""
-    modules = {} if config_loaders(tree) else own_modules(script)  # exec() imports nothing
+    modules = {} if config_loaders(tree) else modules  # exec() imports nothing
     trees = {name: ast.parse(read_code(path)) for name, path in modules.items()}
     imported = {name: parameters for module, one in trees.items()
                 for name, parameters in signatures(one, module + ".").items()}
-    yield from describe(tree, configs, names_read(tree), imported)
+    yield from describe(tree, configs, names_read(tree), imported, is_main=True)
     nodes = [node for one in (tree, *trees.values()) for node in ast.walk(one)]
     reads = names_read(tree).union(*map(names_read, trees.values()))
     reads.update(node.name for node in nodes if isinstance(node, ast.alias))
@@ -357,7 +390,7 @@ def describe_program(script: str, tree: ast.AST, configs: list[str]) -> Iterator
     assigned = {".".join(path_of(node)) for node in nodes
                 if isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)}
     for module, its_tree in trees.items():
-        for found in describe(its_tree, [], reads, imported):
+        for found in describe(its_tree, [], reads, imported, is_main=False):
             name = f"{module}.{found['name']}"
             if f"{module.rpartition('.')[2]}.{found['name']}" in assigned:
                 found["excluded"] = ASSIGNED_ELSEWHERE
@@ -366,14 +399,18 @@ def describe_program(script: str, tree: ast.AST, configs: list[str]) -> Iterator
 
 
 def main(arguments: list[str]) -> dict[str, object]:
-    """`FILE CONFIG.py…` lists the constants, and `FILE NAME=VALUE…` checks the names."""
+    """`FILE CONFIG.py…` lists the constants, and `FILE NAME=VALUE…` checks the names.
+    Standard input lists the files that a trial imported."""
     path, *words = arguments
     assignments = [word for word in words if "=" in word]
     try:
         code = read_code(path)
         tree = ast.parse(code, path)
         if not assignments:
-            return {"constants": list(describe_program(path, tree, words))}
+            source = Source(path, [])
+            modules = own_modules(path, files_that_run(source, sys.stdin.read().splitlines()))
+            return {"constants": list(describe_program(tree, modules, words)),
+                    "imports_dynamically": imports_dynamically(source)}
         values = {word.partition("=")[0]: "0" for word in assignments}
         replace(code, tree, split_values(path, tree, values)[0])
     except BadName as error:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Records which argparse options a tried program reads, and when it saves files.
+"""Records which argparse options a tried program reads, what it imports, and when it saves files.
 
 It is loaded through a link named sitecustomize.py, and appends to `events` next to that link.
 Events are written at once, because forked workers run no exit handlers.
@@ -14,6 +14,7 @@ import sys
 from typing import Any, Callable, Set, Tuple
 
 DIRECTORY = os.path.dirname(__file__)
+START = os.path.join(os.getcwd(), "")
 recorded: Set[str] = set()
 printed = ""  # the end of the output
 real_parse = argparse.ArgumentParser.parse_known_args
@@ -62,6 +63,12 @@ def record_save(path: Any) -> None:
         record("saved " + re.sub(r"[\d\s]+", "#", str(path)) + " " + lines[-1])
 
 
+def record_import(file: str) -> None:
+    path = os.path.normpath(os.path.join(START, file))
+    if path.startswith(START) and path.endswith(".py") and "site-packages" not in path:
+        record("imported " + path[len(START):])
+
+
 def audit(event: str, args: Tuple[Any, ...]) -> None:
     if event == "open" and args[2] & os.O_TRUNC:
         record_save(args[0])
@@ -70,8 +77,9 @@ def audit(event: str, args: Tuple[Any, ...]) -> None:
         path = os.path.abspath(os.fsdecode(args[0]))
         if os.path.islink(path):
             record(f"refused {path}")
-    # torch.save opens its file in C++.
     elif event == "exec":
+        record_import(getattr(args[0], "co_filename", ""))
+        # torch.save opens its file in C++.
         watch_torch(sys.modules.get("torch.serialization"))
 
 

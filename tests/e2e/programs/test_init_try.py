@@ -146,7 +146,35 @@ def toml_config(lab):
           [True] * 2)
 
 
-main(data_beside_the_project, result_of_a_cell_beats_a_training_loss,
+def constants_of_the_code_that_ran(lab):
+    lab.write("nets/small.py", "LR = 0.01\nif __name__ == '__main__':\n    hidden = 8; hidden")
+    lab.write("unused.py", "DROPOUT = 0.1; print(DROPOUT)")
+    lab.write("train.py", "import importlib\nif 0: import unused\n"
+              "print('val_loss:', importlib.import_module('nets.' + 'small').LR)")
+    lab.winnow("init", "--try", "python3", "train.py")
+    lab.winnow("run", "sweep.yaml", "--set", "budget.trials=2", "--http", "none")
+    equal([t["params"] == {"nets.small.LR": t["value"]} for t in lab.json("trials", "last")],
+          [True] * 2)
+
+
+def trials_keep_the_seed(lab):
+    option = ("import argparse\np = argparse.ArgumentParser()\n"
+              "p.add_argument('--lr', type=float, default=0.1)\n"
+              "p.add_argument('--seed', type=int, default=-1)\nc = vars(p.parse_args())")
+    lab.write("c.json", '{"lr": 0.1, "seed": 5}')
+    for seed, code, *words in ((-1, option), (3, option, "--seed", "3"),
+                               (4, "c = {'lr': 0.1, 'seed': 4}"),
+                               (5, "import json\nc = json.load(open('c.json'))")):
+        script = f"train{seed}.py"
+        lab.write(script, code + "\nprint('val_loss:', c['seed'] + 0 * c['lr'])")
+        lab.winnow("init", "--force", "python3", script, *words)
+        equal("{seed}" in lab.read("sweep.yaml"), seed >= 0)
+        lab.winnow("run", "sweep.yaml", "--set", "budget.trials=2", "--http", "none")
+        equal([trial["value"] for trial in lab.json("trials", "last")], [seed] * 2)
+
+
+main(constants_of_the_code_that_ran, trials_keep_the_seed,
+     data_beside_the_project, result_of_a_cell_beats_a_training_loss,
      observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
      cut_short_is_undecided, goals, results_in_files, no_objective_no_file,
      toml_config, a_bare_number, a_penalty_in_the_loss_is_not_searched)

@@ -180,6 +180,55 @@ static void goals_follow_the_metric(void **state)
     }
 }
 
+static void names_split_at_capitals(void **state)
+{
+    UNUSED(state);
+    static const char *const maximized[] = { "MulticlassAccuracy",
+                                             "valF1Score",
+                                             "AUROC",
+                                             "BinaryAUROC",
+                                             "mAP",
+                                             "IoU",
+                                             "meanIoU",
+                                             "AUCMacro" };
+    bool known = false;
+    for (size_t i = 0; i < ARRAY_LEN(maximized); i++) {
+        assert_true(metric_is_max(str_from(maximized[i]), &known) && known);
+    }
+    assert_true(!metric_is_max(STR_LIT("DiceLossVal"), &known) && known);
+    assert_false(metric_goal_is_certain(STR_LIT("GradAccumulation")));
+    assert_int_equal(metric_role_of(STR_LIT("valLoss")), METRIC_ROLE_VALIDATION);
+    expect("--MLPDropout", SETTING_FLOAT, "0.1", "{float: [0, 0.5]}");
+    expect("--numGPUs", SETTING_INT, "1", "- hardware or runtime");
+}
+
+static void ranges_include_the_present_value(void **state)
+{
+    UNUSED(state);
+    static const char *const names[] = {
+        "lr",     "wd",     "reg_alpha",  "dropout",   "subsample", "momentum", "batch",
+        "hidden", "layers", "num_leaves", "clip_coef", "l1_ratio",  "cities"
+    };
+    static const char *const values[] = { "-1",  "0",    "1e-12",  "0.123456789",
+                                          "0.5", "0.95", "0.9999", "1",
+                                          "3",   "100",  "1234567" };
+    AUTO_SETTINGS struct settings settings;
+    settings_init(&settings);
+    for (size_t i = 0; i < ARRAY_LEN(names) * ARRAY_LEN(values); i++) {
+        AUTO_STRBUF struct strbuf range = STRBUF_INIT(YAML_BYTES_MAX);
+        AUTO_STRBUF struct strbuf param = STRBUF_INIT(YAML_BYTES_MAX);
+        struct setting setting =
+            setting_named(&settings, str_from(names[i / ARRAY_LEN(values)]));
+        setting.default_value = values[i % ARRAY_LEN(values)];
+        search_range_choose(&setting, &range);
+        default_guess_add(strbuf_cstr(&range), str_from(setting.default_value), &param);
+        if (!str_contains(strbuf_str(&param), "guess")) {
+            fail_msg("%s=%s: %s", setting.flag, setting.default_value,
+                     strbuf_cstr(&range));
+        }
+    }
+}
+
 static void defaults_are_read_from_sentences(void **state)
 {
     UNUSED(state);
@@ -203,7 +252,8 @@ int main(void)
         TEST(sizes_are_powers_of_two),          TEST(what_is_no_hyperparameter_stays),
         TEST(the_evaluation_is_not_searched),   TEST(goals_follow_the_metric),
         TEST(defaults_are_read_from_sentences), TEST(only_known_meanings_are_searched),
-        TEST(ranges_are_offered_and_typed),
+        TEST(ranges_are_offered_and_typed),     TEST(names_split_at_capitals),
+        TEST(ranges_include_the_present_value),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
