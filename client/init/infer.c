@@ -99,6 +99,10 @@ static enum err_code check_searched(struct inference *init, struct err *err)
     if (init->mlproject.len > 0 && init->draft.space.len > 0) {
         return ERR_OK; /* it may have only parameters to fill in */
     }
+    if (init->imports_dynamically && init->input.is_tried
+        && init->input.reports == NULL) {
+        return ERR_OK;
+    }
     json_object_foreach(init->result->settings, flag, row)
     {
         bool is_reachable = !json_flag(row, "unreachable");
@@ -185,6 +189,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     observed_settings(init);
     frameworks_prepare(init);
     outputs_separate(init);
+    command_draft_seed(init);
     config_draft_write(init);
     name_sweep(init);
     return command_draft(init, err);
