@@ -25,7 +25,10 @@ list_constants(struct inference *init, json_t **out, struct err *err)
     vec_push(&arguments, NULL);
     const json_t *report = json_array_get(init->input.reports, 0);
     AUTO_STRBUF struct strbuf imported = STRBUF_INIT(YAML_BYTES_MAX);
-    for (size_t i = 0; facts_item(report, "imported", i) != NULL; i++) {
+    /* A trial that was cut short before any metric may still have been importing. */
+    bool is_complete = strcmp(json_text(report, "end"), "ended") == 0
+                       || json_array_size(json_object_get(report, "metrics")) > 0;
+    for (size_t i = 0; is_complete && facts_item(report, "imported", i) != NULL; i++) {
         strbuf_addf(&imported, "%s\n", facts_item(report, "imported", i));
     }
     enum err_code code =

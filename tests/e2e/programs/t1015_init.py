@@ -37,7 +37,7 @@ def program(lab):
     lab.write("train.py", SCRIPT.format(more=""))
     lab.winnow("init", "python3", "train.py", "d'a ta", "--out", "x")
     text = lab.read("sweep.yaml")
-    assert "CHECK" not in text and "--seed={seed}" in text and "seeds: [0]" in text, text
+    assert "CHECK" not in text and "--seed" not in text, text
     lab.winnow("run", "sweep.yaml", "--quiet")
     best = lab.json("best", "last")
     equal(sorted(best["params"]), ["hidden_1", "hidden_2", "lr", "nesterov", "optimizer"])

@@ -132,7 +132,7 @@ def declarations_without_help(lab):
     """The packages are missing, so the source must do."""
     for text, words, arguments in (
             ("@dataclass\nclass Args:\n    learning_rate: float = 3e-4\n    seed: int = 1\n"
-             "a = tyro.cli(Args)\n", (), "--learning-rate={learning_rate}"),
+             "a = tyro.cli(Args)\n", (), "--learning-rate={learning_rate} --seed={seed}"),
             ("def fit(data, batch_size=8):\n    pass\nfire.Fire()\n", ("fit", "x"),
              "fit --batch_size={batch_size} x"),
             ("flags.DEFINE_float('lr', 0.1, 'rate')\napp.run(main)\n", (), "--lr={lr}"),
