@@ -15,8 +15,6 @@ enum {
 
 /* ---- numbers ---- */
 
-#define INTERVAL "^\\{(?:float|int): \\[(?<low>.*), (?<high>.*)\\]"
-
 static void
 put_interval(const char *kind, double low, double high, bool log, struct strbuf *out)
 {
@@ -27,29 +25,8 @@ put_interval(const char *kind, double low, double high, bool log, struct strbuf 
     strbuf_addf(out, "]%s}", log && low > 0 ? ", scale: log" : "");
 }
 
-/* Widens an interval to the present value, unless the program would reject that as an
- * argument. Lists are built around the value, or are all that the program accepts. */
-static void
-include_value(const struct setting *setting, struct str text, struct strbuf *range)
-{
-    struct pattern_match match;
-    double value = 0;
-    double low = 0;
-    double high = 0;
-    bool integer = str_starts(strbuf_str(range), STR_LIT("{int"));
-    bool log = str_ends(strbuf_str(range), STR_LIT("log}"));
-    if (num_parse_f64(text, &value) != ERR_OK || value < setting->low
-        || value > setting->high || (integer && value != floor(value))
-        || !find(INTERVAL, strbuf_str(range), &match)
-        || num_parse_f64(match.groups[0], &low) != ERR_OK
-        || num_parse_f64(match.groups[1], &high) != ERR_OK) {
-        return;
-    }
-    strbuf_reset(range);
-    put_interval(integer ? "int" : "float", fmin(low, value), fmax(high, value), log,
-                 range);
-}
-
+/* Every proposed interval includes the present value, if the bounds allow it. Lists are
+ * built around that value, or are all that the program accepts. */
 static void put_range(const struct setting *setting,
                       const char *kind,
                       double low,
@@ -57,8 +34,12 @@ static void put_range(const struct setting *setting,
                       bool log,
                       struct strbuf *out)
 {
-    low = setting->low > low ? setting->low : number_round(low, DIGITS);
-    high = fmax(low, setting->high < high ? setting->high : number_round(high, DIGITS));
+    double present = 0;
+    if (num_parse_f64(str_from(setting->default_value), &present) != ERR_OK) {
+        present = (double)NAN; /* which fmin and fmax ignore, like unknown bounds */
+    }
+    low = fmax(setting->low, fmin(present, number_round(low, DIGITS)));
+    high = fmax(low, fmin(setting->high, fmax(present, number_round(high, DIGITS))));
     put_interval(kind, low, high, log, out);
 }
 
@@ -294,10 +275,12 @@ void search_range_for_number(const struct setting *setting,
                              struct strbuf *value)
 {
     const struct meaning *meaning = meaning_find(setting);
-    if (meaning == NULL || !put_meant_number(meaning, setting, default_value, value)) {
-        put_any_number(setting, default_value, value);
+    AUTO_FREE char *present = mem_strndup(default_value.ptr, default_value.len);
+    struct setting part = *setting;
+    part.default_value = present;
+    if (meaning == NULL || !put_meant_number(meaning, &part, default_value, value)) {
+        put_any_number(&part, default_value, value);
     }
-    include_value(setting, default_value, value);
     if (value->len == 0) {
         strbuf_addf(value, "[%.*s]", STR_ARG(default_value));
     }
@@ -444,7 +427,6 @@ struct range_choice search_range_choose(const struct setting *setting,
     if (!fits && (setting->many || !put_all_values(setting, value))) {
         put_any_number(setting, text, value);
     }
-    include_value(setting, text, value);
     const char *why = meaning != NULL ? meaning->why : NULL;
     const char *unlikely =
         meaning == NULL || why != NULL ? meaning_excluded(setting) : NULL;
@@ -510,7 +492,7 @@ static enum err_code parse_interval(const struct setting *setting,
                        || (setting->type == SETTING_INT && !setting->untyped));
     bool log =
         match.groups[2].len > 0 ? str_ends(text, STR_LIT("log")) : high >= 100 * low;
-    put_range(setting, integer ? "int" : "float", low, high, log, value);
+    put_interval(integer ? "int" : "float", low, high, log, value);
     return ERR_OK;
 }
 
@@ -557,7 +539,8 @@ enum err_code search_range_parse(const struct setting *setting,
 char *search_range_text(const char *value)
 {
     struct pattern_match match;
-    if (find(INTERVAL, str_from(value), &match)) {
+    if (find("^\\{(?:float|int): \\[(?<low>.*), (?<high>.*)\\]", str_from(value),
+             &match)) {
         return mem_printf("%.*s..%.*s%s", STR_ARG(match.groups[0]),
                           STR_ARG(match.groups[1]),
                           str_ends(str_from(value), STR_LIT("log}")) ? " log" : "");

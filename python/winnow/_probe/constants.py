@@ -244,7 +244,7 @@ def own_modules(script: str, files: Iterable[str]) -> dict[str, str]:
     """The real paths of the other files in the script's directory, by their module names."""
     script = os.path.realpath(script)
     root = os.path.dirname(script)
-    paths = [path for path in map(os.path.realpath, files)
+    paths = [path for path in (os.path.realpath(file) for file in files)
              if path.startswith(root + os.sep) and path != script and os.path.isfile(path)]
     return {re.sub(r"(/__init__)?\.py$", "", os.path.relpath(path, root)).replace("/", "."): path
             for path in paths}

@@ -112,10 +112,10 @@ print("loss=1")
 """)
     lab.winnow("init", sys.executable, "train.py", "--momentum", "0.8")
     guess = lab.json("plan", "sweep.yaml")["guess"]
-    equal(guess["drawn"], ["dropout", "subsample"], "no default, and one outside the range")
+    equal(guess["drawn"], ["dropout"], "no default")
     equal({k: v for k, v in guess["params"].items() if k not in guess["drawn"]},
           {"lr": 3e-4, "batch_size": 48, "weight_decay": 0, "momentum": 0.8, "act": "gelu",
-           "nesterov": False, "bias": "--bias"}, "guesses")
+           "nesterov": False, "bias": "--bias", "subsample": 0.1}, "guesses")
 
 
 def init_writes_no_parameter_without_effect(lab):
