@@ -17,6 +17,7 @@
 #include "cli/io/option_readers.h"
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
+#include "cli/results/best_command.h"
 #include "cli/tables/matrix_report.h"
 #include "client/launch/launch.h"
 #include "core/spec/spec_facts.h"
@@ -268,6 +269,7 @@ static enum err_code ask(const struct opts *opts,
             || format == OUTPUT_JSON) { /* CSV has fixed columns */
             complete_sweep(look, &where, format, answer);
         }
+        commands_adapt(opts, format, answer);
         print_object(answer, format, out);
         if (format == OUTPUT_TABLE && json_int(answer, "cells") > 0) {
             matrix_report_list(look, json_text(answer, "id"), out);
@@ -548,6 +550,7 @@ static int best_list(const struct opts *opts, json_t *args)
     if (matrix_report_best(look, args, &trials, &err) != ERR_OK) {
         return output_fail(&err);
     }
+    commands_adapt(opts, format, trials);
     warn_unless_modelled(opts, json_array_get(trials, 0));
     if (json_object_get(json_array_get(trials, 0), "expected") == NULL
         && json_str(json_array_get(trials, 0), "cell") == NULL) {
@@ -604,6 +607,7 @@ static int best_found(const struct opts *opts, const json_t *args)
         return output_fail(&err);
     }
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
+    commands_adapt(opts, format, best);
     warn_unless_modelled(opts, first);
     if (json_str(first, "cell") == NULL) {
         if (json_object_get(first, "missed") != NULL) {
@@ -638,9 +642,11 @@ static int cmd_best(const struct opts *opts)
     if (opt_given(opts, OPT_EXPECTED)) {
         json_put_bool(args, "expected", true);
     }
-    if (opt_given(opts, OPT_PREFER)) {
-        json_put_str(args, "prefer", opts->values[OPT_PREFER]);
-    } else if (opt_given(opts, OPT_TOP)) {
+    json_put_optional(args, "prefer", opts->values[OPT_PREFER]);
+    if (opt_given(opts, OPT_COMMAND) || opt_given(opts, OPT_SOURCE)) {
+        return best_command(opts, args);
+    }
+    if (opt_given(opts, OPT_TOP) && !opt_given(opts, OPT_PREFER)) {
         return best_list(opts, args);
     }
     if (opt_given(opts, OPT_COLUMNS)) {
@@ -755,7 +761,7 @@ const struct verb cli_trials = {
 const struct verb cli_best = {
     .name = "best", .fn = cmd_best, .args = "[SWEEP]", .args_max = 1,
     .options = OPTS(QUERY_OPTIONS, OPT_TOP, OPT_EXPECTED, OPT_PREFER, OPT_METRIC, OPT_GOAL,
-                    OPT_READ, LIST_OPTIONS),
+                    OPT_READ, OPT_COMMAND, OPT_SOURCE, LIST_OPTIONS),
     .says = { { OPT_QUIET, LIST_QUIET }, GOAL_HELP },
     .summary = "Show the best trial of a sweep, or its Pareto front",
     .text = "-k shows the N best trials in a table. For a sweep with several objectives, it\n"

@@ -418,6 +418,22 @@ static bool needs_wider_range(const struct final_report *report)
     return needs;
 }
 
+/* Replaces the proposal if the best trial has a command. */
+static void propose_training(const struct final_report *report, struct proposal *out)
+{
+    AUTO_JSON json_t *best = NULL;
+    if (look_ask(report->look, "best", "sweep", json_text(report->sweep, "id"), &best,
+                 NULL)
+            == ERR_OK
+        && json_str(best, "command") != NULL) {
+        *out =
+            strstr(json_text(best, "command"), "winnow script ") != NULL
+                ? (struct proposal){ "best --source tuned", -1,
+                                     "your code with the best values" }
+                : (struct proposal){ "best --command", -1, "the best trial's command" };
+    }
+}
+
 #define PROPOSALS 4
 
 static void propose(const struct final_report *report, struct proposal out[PROPOSALS])
@@ -460,6 +476,7 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
                  : report->where->connect == NULL
                      ? (struct proposal){ "reproduce", best, "rerun the best trial" }
                      : (struct proposal){ "show", best, "details of the best trial" };
+        propose_training(report, may_be_lucky(report) ? &out[1] : &out[2]);
     } else {
         out[0] = why;
         out[1] = (struct proposal){ "trials", -1, "the state of each trial" };

@@ -128,6 +128,13 @@ struct command_template;
 
 /* Replaces this process; `words` follow `winnow script`. Returns only errors. */
 enum err_code script_exec(char *const *words, struct err *err) MUST_USE;
+/* Writes the trial's source, with its values, to the new `path`. The result has `path`,
+ * the `command` that runs it, and perhaps a file that has `changed` since. */
+enum err_code script_copy(const json_t *sweep,
+                          const json_t *trial,
+                          const char *path,
+                          json_t **out,
+                          struct err *err) MUST_USE;
 /* Fails if the command sets a name that matches no constant, or several. Blocking. */
 enum err_code script_check(const struct command_template *command,
                            const char *folder,

@@ -7,7 +7,7 @@
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
-#include "core/spec/command.h"
+#include "core/spec/sweep_spec.h"
 
 /* Whether the word starts `FILE` or `-m MODULE`. A launcher such as `-m
  * torch.distributed.run` is part of PYTHON. */
@@ -108,4 +108,36 @@ enum err_code script_check(const struct command_template *command,
         return ERR_OK;
     }
     return err_set(err, ERR_INVALID, "%s: %s", file, json_str(result, "bad_name"));
+}
+
+enum err_code script_copy(const json_t *sweep,
+                          const json_t *trial,
+                          const char *path,
+                          json_t **out,
+                          struct err *err)
+{
+    CLEANUP(project_fini) struct project project = { .path = NULL };
+    const char *text = json_text(sweep, "text");
+    if (sweep_spec_parse_project(text, strlen(text), "sweep.yaml", &project, err)
+        != ERR_OK) {
+        return err->code;
+    }
+    AUTO_FREE char *start =
+        mem_printf("%lld", (long long)json_int(sweep, "start_time"));
+    const char *const arguments[] = { "source_copy",
+                                      json_text(trial, "command"),
+                                      path,
+                                      start,
+                                      json_text(sweep, "directory"),
+                                      text_or(project.path, "."),
+                                      text_or(project.workdir, "."),
+                                      NULL };
+    char python[] = "python3";
+    char *words[] = { python, NULL };
+    const struct program program = { .words = words, .len = 1 };
+    if (probe_run(&program, arguments, STR_LIT(""), out, err) != ERR_OK) {
+        return err->code;
+    }
+    const char *error = json_str(*out, "error");
+    return error == NULL ? ERR_OK : err_set(err, ERR_STATE, "%s", error);
 }

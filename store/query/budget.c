@@ -13,17 +13,27 @@ enum {
     COL_RULES = 5
 };
 
-struct stored_budget stored_budget_of(const char *text, uint32_t rules)
+struct sweep_spec *stored_spec(const char *text, const char *mlproject, uint32_t rules)
 {
     const struct sweep_spec_input input = { .text = text,
                                             .text_len = strlen(text),
                                             .source = "",
+                                            .mlproject = mlproject,
+                                            .mlproject_len =
+                                                strlen(text_or(mlproject, "")),
+                                            .mlproject_source = "",
                                             .samplers = &sampler_registry_all,
                                             .pruners = &pruner_registry_all,
                                             .command_optional = true,
                                             .rules = &rules };
-    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    if (sweep_spec_parse(&input, &spec, NULL) != ERR_OK) {
+    struct sweep_spec *spec = NULL;
+    return sweep_spec_parse(&input, &spec, NULL) == ERR_OK ? spec : NULL;
+}
+
+struct stored_budget stored_budget_of(const char *text, uint32_t rules)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = stored_spec(text, NULL, rules);
+    if (spec == NULL) {
         return (struct stored_budget){ .trials = 0 };
     }
     return (struct stored_budget){ sweep_spec_trials(spec), spec->budget.time_ms };

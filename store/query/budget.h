@@ -16,4 +16,7 @@ struct stored_budget stored_budget_of(const char *text, uint32_t rules);
 /* Adds `total` and `left_ms` to the summary of a sweep, as far as they are known. */
 void summary_put_budget(struct subject *subject, json_t *summary);
 
+/* Parses a stored revision; owned, or NULL if that fails. `mlproject` may be NULL. */
+struct sweep_spec *stored_spec(const char *text, const char *mlproject, uint32_t rules);
+
 #endif

@@ -136,4 +136,10 @@ void reports_put_finding(const struct subject *subject,
                          double noise,
                          json_t *findings);
 
+/* ---- trial_command.c */
+
+/* Adds `command`, or the reason in `no_command`, and `fetch_config` if there is a
+ * config file. */
+void put_command(struct store_reader *reader, json_t *trial, uint64_t run);
+
 #endif

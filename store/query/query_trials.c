@@ -320,6 +320,11 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args)
     if (ask.metrics) {
         measure(&subject, best);
     }
+    for (size_t i = 0; i < json_array_size(best) && !subject_is_logged(&subject); i++) {
+        json_t *trial = json_array_get(best, i);
+        put_command(reader, trial,
+                    subject_trial_key(&subject, (uint64_t)json_int(trial, "number")));
+    }
     return json_incref(list ? best : json_array_get(best, 0));
 }
 
@@ -433,5 +438,6 @@ json_t *trial_show(struct store_reader *reader, const struct ref *ref)
     put_metrics(reader, trial, ref->run);
     put_tags(reader, trial, ref->run);
     put_attempts(reader, trial, ref->run);
+    put_command(reader, trial, ref->run);
     return json_incref(trial);
 }

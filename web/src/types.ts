@@ -144,6 +144,9 @@ export interface RunDetails extends FoldMean {
   /** The metrics that only repeat a parameter. */
   repeated_params?: string[];
   tags?: Record<string, string>;
+  command?: string;
+  no_command?: string;
+  fetch_config?: string;
   attempts_list?: Attempt[];
   steps?: Step[];
 }

@@ -215,7 +215,8 @@ def keyword_edits(literals: dict[Place, str]) -> Iterator[Edit]:
         yield end, end, "".join(f", {place.added}={literals[place]}" for place in own) + ")"
 
 
-def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
+def replace(text: str, tree: ast.AST, values: dict[str, str],
+            editor: Callable[..., Iterator[Edit]] | None = None) -> str:
     """Returns the text with new literals. Every line keeps its number."""
     places = find_places(tree)
     named = [resolve(tree, places, name) for name in values]
@@ -229,7 +230,8 @@ def replace(text: str, tree: ast.AST, values: dict[str, str]) -> str:
                         if place.name.isidentifier() and place.node.lineno < loader.lineno)
         row, end = (loader.end_lineno or loader.lineno) - 1, loader.end_col_offset
         lines[row] = lines[row][:end] + again.encode() + lines[row][end:]
-    edits = sorted([*keyword_edits(chosen), *literal_edits(chosen)], key=lambda edit: edit[0])
+    edits = sorted(editor(text, tree, chosen) if editor
+                   else [*keyword_edits(chosen), *literal_edits(chosen)], key=lambda edit: edit[0])
     for (first, start), (last, stop), code in reversed(edits):
         new = lines[first][:start] + code.encode() + lines[last][stop:]
         lines[first:last + 1] = new.split(b"\n")
@@ -263,8 +265,9 @@ def settable_modules(script: str, tree: ast.AST, names: list[str]) -> dict[str, 
     return own_modules(script, files)
 
 
-def split_values(script: str, tree: ast.AST,
-                 values: dict[str, str]) -> tuple[dict[str, str], dict[str, str]]:
+def split_values(script: str, tree: ast.AST, values: dict[str, str],
+                 editor: Callable[..., Iterator[Edit]] | None = None,
+                 ) -> tuple[dict[str, str], dict[str, str]]:
     """Returns the values for the script itself, and the new text of modules by their paths."""
     places = find_places(tree)
     others = [name for name in values if "." in name and not matching(places, name)]
@@ -275,7 +278,7 @@ def split_values(script: str, tree: ast.AST,
                if name in rest and name.startswith(module + ".")}
         if own:
             text = read_code(modules[module])
-            texts[modules[module]] = replace(text, ast.parse(text), own)
+            texts[modules[module]] = replace(text, ast.parse(text), own, editor)
     return rest, texts
 
 

@@ -203,6 +203,8 @@ RESULTS = [
     Effect("best g [--top 3]", "gap"),
     Effect("best g -k 3 [--columns x,other]", "other"),
     Effect("best two [--prefer 'value < 25']", "^number +3$"),
+    TestedIn("best [--command]", "e2e/programs/test_best_command.py:config_file"),
+    TestedIn("best [--source]", "e2e/programs/test_best_command.py:script"),
     TestedIn("best [--read]", "e2e/search/test_findings.py:other_reads"),
     TestedIn("confirm [--guess]", "e2e/search/test_findings.py:best_after_confirm"),
     TestedIn("best [--expected]", "e2e/sweeps/t6600_reproduce.py:lucky"),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The top of the run view: where the run belongs, its state, and what can be done with it.
 import type { JSX } from "preact";
-import { commandFor, copy, offer, quoted, useAct } from "../act";
+import { commandFor, copy, offer, useAct } from "../act";
 import { linkTo } from "../address";
 import { change, post } from "../api";
 import { meanText, span, time } from "../format";
@@ -28,11 +28,13 @@ interface Props {
   position: Position | undefined;
   /** The API path of the trial, if winnow ran it. */
   trial: string | undefined;
-  argv: string[] | undefined;
   hasChildren: boolean;
   allowed: (action: Action) => boolean;
   onChange: () => void;
 }
+
+const shellLine = (run: RunDetails): string =>
+  [run.fetch_config, run.command].filter(Boolean).join(" && ");
 
 function Neighbours({ position: { sweep, number } }: { position: Position }): JSX.Element {
   return (
@@ -44,7 +46,7 @@ function Neighbours({ position: { sweep, number } }: { position: Position }): JS
   );
 }
 
-function Actions({ run, trial, argv, hasChildren, allowed, act, onChange }:
+function Actions({ run, trial, hasChildren, allowed, act, onChange }:
   Props & Pick<ReturnType<typeof useAct>, "act">): JSX.Element {
   const reproduce = (place: string): Promise<void> => act(
     `Rerun ${run.name ?? "this trial"} with its original files and parameters?`, async () => {
@@ -55,8 +57,8 @@ function Actions({ run, trial, argv, hasChildren, allowed, act, onChange }:
   const command = commandFor(`reproduce ${run.run_id}`);
   return (
     <>
-      {argv === undefined ? null : <button onClick={() => {
-        void act("", () => copy(argv.map(quoted).join(" ")));
+      {run.command === undefined ? null : <button onClick={() => {
+        void act("", () => copy(shellLine(run)));
       }}>Copy command</button>}
       {trial === undefined || !allowed("run") ? null
         : command !== undefined
@@ -110,6 +112,9 @@ export function Header(props: Props): JSX.Element {
           ["User", tracked?.info.user_id],
           ["Run ID", <span class="id">{run.run_id}</span>],
         ]} />
+        {shellLine(run) === "" ? null
+          : <pre style={{ whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>{shellLine(run)}</pre>}
+        {run.no_command === undefined ? null : <p>No command: {run.no_command}</p>}
         {said}
       </PageHeader>
       <ExclusionNotice run={run} />

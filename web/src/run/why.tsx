@@ -13,7 +13,7 @@ interface Reason {
 
 export interface Explanation {
   reasons: Reason[];
-  trial?: { argv?: string[]; suggested?: string; attempt?: { number: number } };
+  trial?: { suggested?: string; attempt?: { number: number } };
 }
 
 interface Happened {

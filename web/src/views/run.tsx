@@ -90,8 +90,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const fixed = !allowed("edit") || tracked?.info.lifecycle_stage === "deleted";
   return (
     <>
-      <Header {...{ run, tracked, state, position, trial, hasChildren, allowed, onChange }}
-        argv={explanation?.trial?.argv} />
+      <Header {...{ run, tracked, state, position, trial, hasChildren, allowed, onChange }} />
       <Why {...{ run, explanation, history }} />
       {steps !== undefined ? <WorkflowGraph steps={steps} />
         : bare ? <NothingLogged live={live} /> : null}

@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* best_command.c – prints the best trial's command, or writes its source. */
+#include "cli/results/best_command.h"
+
+#include "base/json_reader.h"
+#include "cli/io/option_readers.h"
+#include "cli/tables/matrix_report.h"
+#include "client/init/init.h"
+
+void commands_adapt(const struct opts *opts, enum output_format format, json_t *trials)
+{
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        commands_adapt(opts, format, json_array_get(trials, i));
+    }
+    if (format == OUTPUT_CSV || format == OUTPUT_TSV) {
+        json_object_del(trials, "command");
+        json_object_del(trials, "no_command");
+        json_object_del(trials, "fetch_config");
+    } else if (json_str(trials, "fetch_config") != NULL) {
+        AUTO_STRBUF struct strbuf fetch = STRBUF_INIT(JSON_BYTES_MAX);
+        struct where where;
+        where_resolve(opts, &where);
+        strbuf_adds(&fetch, json_text(trials, "fetch_config"));
+        where_add_options(&where, &fetch);
+        json_put_str(trials, "fetch_config", strbuf_cstr(&fetch));
+    }
+}
+
+/* Replaces the trial's command by that of the copy. */
+static enum err_code
+write_source(struct look *look, json_t *trial, const char *path, struct err *err)
+{
+    AUTO_JSON json_t *shown = NULL;
+    AUTO_JSON json_t *sweep = NULL;
+    AUTO_JSON json_t *copy = NULL;
+    if (look_ask(look, "show", "ref", json_text(trial, "run_id"), &shown, err) != ERR_OK
+        || look_ask(look, "show", "ref", json_text(shown, "sweep_id"), &sweep, err)
+               != ERR_OK
+        || script_copy(sweep, trial, path, &copy, err) != ERR_OK) {
+        return err->code;
+    }
+    if (json_str(copy, "changed") != NULL) {
+        output_say("warning: '%s' was modified after the sweep started, so the result "
+                   "may differ",
+                   json_text(copy, "changed"));
+    }
+    output_say(
+        "wrote '%s' with the values of trial %lld; run it in the project directory:",
+        json_text(copy, "path"), (long long)json_int(trial, "number"));
+    json_copy_member(copy, "command", trial, "command");
+    return ERR_OK;
+}
+
+int best_command(const struct opts *opts, json_t *args)
+{
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *best = NULL;
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(JSON_BYTES_MAX);
+    const char *source = opts->values[OPT_SOURCE];
+    enum output_format format = OUTPUT_TABLE;
+    uint32_t count = 0;
+    struct err err = { 0 };
+    struct opt_reader r = { .opts = opts, .err = &err };
+    opt_u32(&r, OPT_TOP, 1, &count);
+    json_put_i64(args, "count", count);
+    opt_warn_unused(opts, OPTS(OPT_OUTPUT, OPT_COLUMNS), "with --command or --source");
+    if (r.code != ERR_OK || list_open(opts, &format, &look, &err) != ERR_OK
+        || matrix_report_best(look, args, &best, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    best = json_is_array(best) ? best : json_pack("[o]", best);
+    if (source != NULL && json_array_size(best) > 1) {
+        output_say(
+            "--source needs a single trial: name a cell, or use --prefer or -k 1");
+        return err_exit_status(ERR_USAGE);
+    }
+    commands_adapt(opts, OUTPUT_TABLE, best);
+    for (size_t i = 0; i < json_array_size(best); i++) {
+        json_t *trial = json_array_get(best, i);
+        const char *fetch = json_str(trial, "fetch_config");
+        if (json_str(trial, "command") == NULL) {
+            if (fetch != NULL) {
+                output_say("fetch the config file with: %s", fetch);
+            }
+            output_say("no command repeats this trial: %s",
+                       text_or(json_str(trial, "no_command"), "none was recorded"));
+            return err_exit_status(ERR_STATE);
+        }
+        if (json_object_get(trial, "missed") != NULL) {
+            output_say("trial %lld misses a constraint",
+                       (long long)json_int(trial, "number"));
+        }
+        if (source != NULL && write_source(look, trial, source, &err) != ERR_OK) {
+            return output_fail(&err);
+        }
+        strbuf_addf(&out, "%s%s%s\n", text_or(fetch, ""), fetch != NULL ? " && " : "",
+                    json_text(trial, "command"));
+    }
+    return output_flush_as(&out, OUTPUT_CSV); /* verbatim */
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_command.c – the shell command that repeats a trial outside its sweep. */
+#include "store/query/internal.h"
+
+#include "base/ascii.h"
+#include "base/shell_word.h"
+#include "base/sys/fsx.h"
+#include "core/config/trial_config.h"
+#include "core/spec/input_spec.h"
+#include "core/spec/point.h"
+#include "core/spec/spec_config.h"
+#include "core/spec/spec_reproduce.h"
+#include "core/spec/spec_seeds.h"
+#include "store/query/budget.h"
+
+struct line {
+    const struct sweep_spec *spec;
+    const double *x;
+    struct command_setting setting;
+    const char *dir;     /* replaces the attempt's directories */
+    struct strbuf files; /* commands that write into it */
+    struct strbuf words;
+};
+
+static void add_quoted(struct strbuf *out, const char *before, const char *word)
+{
+    strbuf_adds(out, before);
+    shell_word_add(word, "\n", out);
+}
+
+static void
+add_variable(struct line *line, const char *prefix, const char *name, const char *value)
+{
+    strbuf_adds(&line->words, prefix);
+    for (; *name != '\0'; name++) {
+        strbuf_addc(&line->words, ascii_env_char(*name));
+    }
+    add_quoted(&line->words, "=", value);
+    strbuf_addc(&line->words, ' ');
+}
+
+static void
+add_file(struct line *line, const char *variable, const char *name, const char *text)
+{
+    add_quoted(&line->files, "printf %s ", text);
+    strbuf_addf(&line->files, " >%s/%s && ", line->dir, name);
+    if (variable != NULL) {
+        strbuf_addf(&line->words, "%s=%s/%s ", variable, line->dir, name);
+    }
+}
+
+/* Passes the parameters that arrive neither as arguments nor in the config file. */
+static void add_params(struct line *line)
+{
+    const struct sweep_spec *spec = line->spec;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    AUTO_STRBUF struct strbuf json = STRBUF_INIT(JSON_BYTES_MAX);
+    bool has_json = command_uses(spec->command, PLACEHOLDER_ARGS_JSON_FILE);
+    if (has_json || spec->wandb != NULL) {
+        trial_config_wandb(spec, line->x, &line->setting, &text, &json);
+        if (has_json) {
+            add_file(line, NULL, "args.json", strbuf_cstr(&json));
+        } else {
+            add_file(line, "WANDB_SWEEP_PARAM_PATH", "wandb.yaml", strbuf_cstr(&text));
+        }
+        return;
+    }
+    bool all = strstr(spec->text, "WINNOW_PARAM") != NULL;
+    for (size_t i = 0; i < spec->space->len; i++) {
+        bool arrives = spec->config != NULL || command_uses_param(spec->command, i);
+        if ((all || !arrives)
+            && space_value(spec->space, i, line->x[i]).kind != VALUE_NONE) {
+            strbuf_reset(&text);
+            point_print_value(spec->space, i, line->x[i], &text);
+            add_variable(line, "WINNOW_PARAM_", spec->space->params[i].name,
+                         strbuf_cstr(&text));
+        }
+    }
+    if (line->words.len > 0) {
+        space_print_json(spec->space, line->x, &json);
+        add_file(line, "WINNOW_PARAMS", "params.json", strbuf_cstr(&json));
+    }
+}
+
+/* Sets those variables of a trial that the sweep file suggests are read. */
+static void add_variables(struct line *line)
+{
+    const struct sweep_spec *spec = line->spec;
+    AUTO_FREE char *seed = mem_printf("%u", line->setting.seed);
+    AUTO_FREE char *trial = mem_printf("%u", run_of_number(line->setting.number).trial);
+    add_params(line);
+    bool is_seeded =
+        line->words.len > 0 || spec->repeats.most > 1 || spec->seeds_len > 0;
+    const struct {
+        const char *name, *value;
+        bool implied;
+    } variables[] = {
+        { "WINNOW_SEED", seed, is_seeded && !spec_uses(spec, PLACEHOLDER_SEED) },
+        { "WINNOW_TRIAL", trial, false },
+        { "WINNOW_TMP", line->dir, false },
+        { "WINNOW_ARTIFACTS", line->dir, false },
+        { "WINNOW_CHECKPOINT_DIR", line->dir, spec->run.checkpoint != CHECKPOINT_NONE },
+        { "WINNOW_CONFIG", text_or(line->setting.config, ""), false },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(variables); i++) {
+        if (variables[i].implied || strstr(spec->text, variables[i].name) != NULL) {
+            add_variable(line, "", variables[i].name, variables[i].value);
+        }
+    }
+    for (size_t i = 0; i < spec->inputs.len; i++) {
+        if (!command_uses_input(spec->command, i)) {
+            add_variable(line, "WINNOW_INPUT_", spec->inputs.ptr[i].name,
+                         line->setting.inputs[i]);
+        }
+    }
+}
+
+/* Returns the copy's path. It lies beside the original, so relative includes work. */
+static char *put_fetch_config(json_t *trial, const struct sweep_spec *spec)
+{
+    const char *id = json_text(trial, "run_id");
+    const char *path = spec->config->path;
+    const char *name = text_base_name(path);
+    char *copy = mem_printf("%.*s%.8s-%s", (int)(name - path), path, id, name);
+    AUTO_STRBUF struct strbuf fetch = STRBUF_INIT(JSON_BYTES_MAX);
+    strbuf_addf(&fetch, "winnow artifacts %s ", id);
+    add_quoted(&fetch, "config/", name);
+    add_quoted(&fetch, " --to - >",
+               path[0] == '/' ? "" : text_or(spec->project.workdir, "."));
+    add_quoted(&fetch, "/", copy);
+    json_put_str(trial, "fetch_config", strbuf_cstr(&fetch));
+    return copy;
+}
+
+static void print_line(struct line *line, const struct argv *argv, struct strbuf *out)
+{
+    line->files = STRBUF_INIT(JSON_BYTES_MAX);
+    line->words = STRBUF_INIT(JSON_BYTES_MAX);
+    add_variables(line);
+    for (size_t i = 0; i < argv->len; i++) {
+        add_quoted(&line->words, i > 0 ? " " : "", argv->words[i]);
+    }
+    if (line->spec->project.workdir != NULL) {
+        add_quoted(out, "cd ", line->spec->project.workdir);
+        strbuf_adds(out, " && ");
+    }
+    if (strstr(strbuf_cstr(&line->words), line->dir) != NULL) {
+        strbuf_addf(out, "mkdir -p %s && ", line->dir);
+    }
+    strbuf_addf(out, "%s%s", strbuf_cstr(&line->files), strbuf_cstr(&line->words));
+    strbuf_fini(&line->files);
+    strbuf_fini(&line->words);
+}
+
+static enum err_code put_line(json_t *trial,
+                              const struct sweep_spec *spec,
+                              const double *x,
+                              const char *directory,
+                              struct err *err)
+{
+    AUTO_JSON json_t *paths = json_array(); /* owns the strings of `inputs` */
+    AUTO_VEC VEC(const char *) inputs = { 0 };
+    for (size_t i = 0; i < spec->inputs.len; i++) {
+        if (spec->inputs.ptr[i].path == NULL) {
+            return err_set(err, ERR_STATE,
+                           "an input has no path; use `winnow reproduce`");
+        }
+        const char *path = spec->inputs.ptr[i].path;
+        json_push(paths, path[0] == '/' ? json_string(path)
+                                        : json_sprintf("%s/%s", directory, path));
+        vec_push(&inputs, json_string_value(json_array_get(paths, i)));
+    }
+    uint32_t repeat = (uint32_t)json_int(trial, "repeat");
+    uint32_t number =
+        run_number((uint32_t)json_int(trial, "number"), repeat > 0 ? repeat : 1);
+    AUTO_FREE char *dir = mem_printf("trial-%.8s", json_text(trial, "run_id"));
+    AUTO_FREE char *json = fsx_path_join(dir, "args.json");
+    AUTO_FREE char *config =
+        spec->config != NULL ? put_fetch_config(trial, spec) : NULL;
+    struct line line = { .spec = spec, .x = x, .dir = dir };
+    line.setting =
+        (struct command_setting){ .seed = spec_run_seed(spec, number),
+                                  .number = spec_number_for_program(spec, number),
+                                  .attempt = 1,
+                                  .run_id = json_text(trial, "run_id"),
+                                  .artifacts = dir,
+                                  .checkpoint_dir = dir,
+                                  .config = config,
+                                  .args_json_file = json,
+                                  .inputs = inputs.ptr };
+    CLEANUP(argv_fini) struct argv argv = { 0 };
+    if (command_expand(spec->command, spec->space, x, &line.setting, &argv, err)
+        != ERR_OK) {
+        return err->code;
+    }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    bool is_manual = config != NULL && spec->project.needs_copy;
+    if (is_manual) {
+        strbuf_addf(&text,
+                    "the program reads '%s' itself; put '%s' in its place, then run: ",
+                    spec->config->path, config);
+    }
+    print_line(&line, &argv, &text);
+    json_put_str(trial, is_manual ? "no_command" : "command", strbuf_cstr(&text));
+    return ERR_OK;
+}
+
+void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    struct stmt *row = stmt_of(&reader->db, SQL_TRIAL_REVISION, run);
+    if (!stmt_next(row)) {
+        return;
+    }
+    spec = stored_spec(col_text(row, 0), col_text(row, 1), col_u32(row, 2));
+    uint64_t point = col_u64(row, 3);
+    AUTO_FREE char *directory = mem_strdup(text_or(col_text(row, 4), "."));
+    stmt_end(row);
+    if (spec == NULL || spec->command == NULL || spec->of_optuna || spec->space->open) {
+        json_put_str(
+            trial, "no_command",
+            "the program asked winnow for its parameters; set them in its code");
+        return;
+    }
+    AUTO_JSON json_t *params = json_object();
+    row = stmt_of(&reader->db, SQL_PARAMS_OF, point);
+    while (stmt_next(row)) {
+        if (col_i64(row, 1) != VALUE_NONE) {
+            put_named(params, col_text(row, 0),
+                      typed_value(col_i64(row, 1), col_text(row, 2)));
+        }
+    }
+    AUTO_FREE double *x = mem_alloc_array(spec->space->len + 1, sizeof *x);
+    struct err err = { 0 };
+    if (point_from_json(spec->space, params, x, &err) != ERR_OK
+        || put_line(trial, spec, x, directory, &err) != ERR_OK) {
+        json_put(trial, "no_command", json_utf8(err.msg));
+    }
+}
