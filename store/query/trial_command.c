@@ -5,7 +5,7 @@
 #include "base/ascii.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
-#include "core/config/trial_config.h"
+#include "core/config/config.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_config.h"
