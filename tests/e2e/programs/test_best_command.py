@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -30,9 +31,9 @@ def repeats(lab, *options: str) -> None:
     line = lab.winnow("best", *options).out
     path = os.path.dirname(os.environ["WINNOW_UNDER_TEST"]) + os.pathsep + os.defpath
     printed = subprocess.check_output(line, shell=True, cwd=lab.path(), text=True,
-                                      env={"PATH": path})
+                                      env={"PATH": path, "WINNOW_HOME": lab.home})
     assert "it's \"a\" $HOME" in printed, printed
-    equal(printed, lab.winnow("logs", "last/best").out)
+    equal(printed, re.sub(r"(?m)^winnow: .*\n", "", lab.winnow("logs", "last/best").out))
 
 
 def arguments_and_variables(lab) -> None:
@@ -43,7 +44,7 @@ open(sys.argv.pop() + "/model", "w")
 print(open(sys.argv.pop()).read(), *sys.argv, open(os.environ["WINNOW_PARAMS"]).read().strip())
 print("loss=" + os.environ["WINNOW_PARAM_LR"])
 """)
-    sweep(lab, PYTHON + " t.py {text} {seed} {inputs.data} {artifacts}",
+    sweep(lab, PYTHON + " t.py {text} {seed} {data} {artifacts}",
           "project: {workdir: a b}\ninputs: {data: data.txt}")
     repeats(lab, "--command")
     lab.winnow("edit", "last", "--set", "space.lr={float: [2, 3]}")

@@ -1,28 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* best_command.c – prints the best trial's command, or writes its source. */
-#include "cli/results/best_command.h"
+#include "cli/best_command.h"
 
 #include "base/json_reader.h"
 #include "cli/io/option_readers.h"
 #include "cli/tables/matrix_report.h"
 #include "client/init/init.h"
 
-void commands_adapt(const struct opts *opts, enum output_format format, json_t *trials)
+static void adapt(const struct opts *opts, enum output_format format, json_t *trial)
 {
-    for (size_t i = 0; i < json_array_size(trials); i++) {
-        commands_adapt(opts, format, json_array_get(trials, i));
-    }
     if (format == OUTPUT_CSV || format == OUTPUT_TSV) {
-        json_object_del(trials, "command");
-        json_object_del(trials, "no_command");
-        json_object_del(trials, "fetch_config");
-    } else if (json_str(trials, "fetch_config") != NULL) {
+        json_object_del(trial, "command");
+        json_object_del(trial, "no_command");
+        json_object_del(trial, "fetch_config");
+    } else if (json_str(trial, "fetch_config") != NULL) {
         AUTO_STRBUF struct strbuf fetch = STRBUF_INIT(JSON_BYTES_MAX);
         struct where where;
         where_resolve(opts, &where);
-        strbuf_adds(&fetch, json_text(trials, "fetch_config"));
+        strbuf_adds(&fetch, json_text(trial, "fetch_config"));
         where_add_options(&where, &fetch);
-        json_put_str(trials, "fetch_config", strbuf_cstr(&fetch));
+        json_put_str(trial, "fetch_config", strbuf_cstr(&fetch));
+    }
+}
+
+void commands_adapt(const struct opts *opts, enum output_format format, json_t *trials)
+{
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        adapt(opts, format, json_array_get(trials, i));
+    }
+    if (json_is_object(trials)) {
+        adapt(opts, format, trials);
     }
 }
 

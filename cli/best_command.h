@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* best_command.h – a trial's command in `best` and `show`. */
-#ifndef CLI_RESULTS_BEST_COMMAND_H
-#define CLI_RESULTS_BEST_COMMAND_H
+#ifndef CLI_BEST_COMMAND_H
+#define CLI_BEST_COMMAND_H
 
 #include "cli/tables/tables.h"
 
