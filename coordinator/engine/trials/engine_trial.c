@@ -703,7 +703,7 @@ bool checkpoint_is_over(const struct trial *trial, const struct agent *agent)
                  && trial->joined->holder != NULL && trial->joined->holder != agent;
     bool may_continue =
         trial->state == TRIAL_FAILED || trial->cut_by_stop || trial->stopped_alone;
-    bool over = trial_awaits_runs(trial)
+    bool over = trial->runs != NULL /* its own run has finished */
                 || (trial_state_is_final(trial->state) && !may_continue);
     bool stands_by = standby_rung(&trial->sweep->stopping.standby, trial->number) >= 0
                      && !trial->joined->let_go;
