@@ -130,12 +130,11 @@ class Recorder:
         """Directly, or through the standard library."""
         while frame is not None:
             name, file = str(frame.f_globals.get("__name__")), frame.f_code.co_filename
-            if name.startswith(("importlib", "_frozen_importlib", "tempfile", "_winnow_preload")):
-                return False
-            if not self.libraries.has_frame(frame) and not file.startswith(OWN_CODE):
-                return True
-            if is_in_packages(file):
-                return False
+            if name != "winnow.optuna_runner.script_files":  # it wraps `open`
+                if file.startswith(OWN_CODE) or "importlib" in name or name == "tempfile":
+                    return False
+                if not self.libraries.has_frame(frame) or is_in_packages(file):
+                    return not self.libraries.has_frame(frame)
             frame = frame.f_back
         return False
 
