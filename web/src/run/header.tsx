@@ -112,8 +112,9 @@ export function Header(props: Props): JSX.Element {
           ["User", tracked?.info.user_id],
           ["Run ID", <span class="id">{run.run_id}</span>],
         ]} />
-        {shellLine(run) === "" ? null
-          : <pre style={{ whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>{shellLine(run)}</pre>}
+        {shellLine(run) === "" ? null : (
+          <pre style={{ whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>{shellLine(run)}</pre>
+        )}
         {run.no_command === undefined ? null : <p>No command: {run.no_command}</p>}
         {said}
       </PageHeader>
