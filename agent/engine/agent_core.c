@@ -200,25 +200,6 @@ static void home_change(struct agent_core *core, const char *home_id)
     core_effect(core, AGENT_FX_HOME)->as.text = mem_strdup(home_id);
 }
 
-static void on_verdict(struct agent_core *core, const struct verdict *verdict)
-{
-    struct attempt *attempt = attempt_by_key(core, verdict->key);
-    if (attempt == NULL) {
-        return;
-    }
-    if (verdict->verdict == VERDICT_FORGET) {
-        attempt_forget(core, attempt);
-        return;
-    }
-    report_ack(core, attempt, verdict->acked_seq);
-    log_ack(core, attempt, verdict->log_acked);
-    if (verdict->verdict == VERDICT_STOP) {
-        attempt_stop(core, attempt, ATTEMPT_STOP_FENCED,
-                     "a newer attempt took its place");
-    }
-    attempt_settle(core, attempt);
-}
-
 static void attempt_resume(struct agent_core *core, struct attempt *attempt)
 {
     attempt->log_rewinds = 0;
@@ -256,13 +237,6 @@ static void leaving_say(struct agent_core *core)
     }
 }
 
-static void on_verdicts(struct agent_core *core, const struct msg_welcome *ev)
-{
-    for (size_t i = 0; i < ev->verdicts_len; i++) {
-        on_verdict(core, &ev->verdicts[i]);
-    }
-}
-
 static void on_welcome(struct agent_core *core, const struct msg_welcome *ev)
 {
     const char *home_id = ev->home_id != NULL ? ev->home_id : "";
@@ -270,6 +244,11 @@ static void on_welcome(struct agent_core *core, const struct msg_welcome *ev)
     /* Two hellos were on their way: what the later answer says is newer. */
     if (core->session == SESSION_READY && same_home) {
         on_verdicts(core, ev);
+        /* The hello lacked attempts, which may have been given up since. */
+        if (!verdicts_cover_all(core, ev)) {
+            hello_say(core);
+        }
+        return;
     }
     if (core->session != SESSION_GREETING && core->session != SESSION_REFUSED) {
         return;

@@ -448,6 +448,11 @@ void on_log_rule(struct agent_core *core,
 /* The program has ended: what the rules make of it. */
 void log_rules_ended(const struct attempt *attempt, struct ending *ending);
 
+/* ---- core_verdict.c ---- */
+
+void on_verdicts(struct agent_core *core, const struct msg_welcome *ev);
+bool verdicts_cover_all(struct agent_core *core, const struct msg_welcome *ev);
+
 /* ---- core_thin.c ---- */
 
 /* False: the point is held back. `flush`: it is asked for one by one. */

@@ -104,19 +104,6 @@ static bool must_wait(const struct attempt *attempt, const struct report *report
            || (attempt->boot < agent->boot && agent->peer != 0);
 }
 
-/* A prefetched attempt normally inherits the slot of one that ends. If it has started
- * and none is left to end, it must take its slot when it is adopted. */
-static bool needs_slot(const struct attempt *attempt, const struct report *report)
-{
-    LIST_FOREACH (node, &attempt->agent->attempts) {
-        const struct attempt *other = container_of(node, struct attempt, agent_node);
-        if (!other->prefetch && other->trial->sweep == attempt->trial->sweep) {
-            return false;
-        }
-    }
-    return attempt->started || report->has_started;
-}
-
 /* False: the report is recorded already or must wait, and has been responded to. */
 static bool admit_collected(struct engine *engine,
                             struct attempt *attempt,
@@ -133,7 +120,9 @@ static bool admit_collected(struct engine *engine,
         return false;
     }
     if (attempt->suspect) {
-        adopt(engine, attempt, needs_slot(attempt, report),
+        /* The attempt whose slot a prefetched one took may have been collected already.
+         */
+        adopt(engine, attempt, attempt->started || report->has_started,
               "its results were collected", effects);
     }
     agent_touch(engine, attempt->agent);

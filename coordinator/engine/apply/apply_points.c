@@ -98,5 +98,10 @@ void points_take(struct trial *trial,
 uint64_t entries_in_time(const struct attempt *attempt, const struct record *record)
 {
     bool known = record->seq != 0 || !attempt->started;
-    return known ? record->seq : INT64_MAX;
+    /* After a power loss, an agent's made-up end may have the number of a lost point.
+     */
+    bool is_made_up = record->kind == REC_ENDED && record->seq > 0
+                      && record->as.ended.end == END_LOST
+                      && record->as.ended.exit_status < 0;
+    return known ? record->seq - (is_made_up ? 1 : 0) : INT64_MAX;
 }
