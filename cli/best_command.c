@@ -12,6 +12,7 @@ static void adapt(const struct opts *opts, enum output_format format, json_t *tr
     if (format == OUTPUT_CSV || format == OUTPUT_TSV) {
         json_object_del(trial, "command");
         json_object_del(trial, "no_command");
+        json_object_del(trial, "in_copy");
         json_object_del(trial, "fetch_config");
     } else if (json_str(trial, "fetch_config") != NULL) {
         AUTO_STRBUF struct strbuf fetch = STRBUF_INIT(JSON_BYTES_MAX);
@@ -33,6 +34,25 @@ void commands_adapt(const struct opts *opts, enum output_format format, json_t *
     }
 }
 
+static enum err_code
+write_config(struct look *look, const json_t *trial, const char *path, struct err *err)
+{
+    AUTO_JSON json_t *files = NULL;
+    AUTO_FREE char *name = mem_printf("config/%s", text_base_name(path));
+    if (look_ask(look, "artifacts", "run", json_text(trial, "run_id"), &files, err)
+        != ERR_OK) {
+        return err->code;
+    }
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        const json_t *file = json_array_get(files, i);
+        if (strcmp(json_text(file, "path"), name) == 0) {
+            return look_download(look, json_text(file, "hash"), path, 0666, err);
+        }
+    }
+    return err_set(err, ERR_NOTFOUND,
+                   "cannot write '%s': the trial's config is not stored", path);
+}
+
 /* Replaces the trial's command by that of the copy. */
 static enum err_code
 write_source(struct look *look, json_t *trial, const char *path, struct err *err)
@@ -43,13 +63,19 @@ write_source(struct look *look, json_t *trial, const char *path, struct err *err
     if (look_ask(look, "show", "ref", json_text(trial, "run_id"), &shown, err) != ERR_OK
         || look_ask(look, "show", "ref", json_text(shown, "sweep_id"), &sweep, err)
                != ERR_OK
-        || script_copy(sweep, trial, path, &copy, err) != ERR_OK) {
+        || script_copy(sweep, trial, path, &copy, err) != ERR_OK
+        || (json_str(copy, "config") != NULL
+            && write_config(look, trial, json_text(copy, "config"), err) != ERR_OK)) {
         return err->code;
     }
     if (json_str(copy, "changed") != NULL) {
         output_say("warning: '%s' was modified after the sweep started, so the result "
                    "may differ",
                    json_text(copy, "changed"));
+    }
+    if (json_text(copy, "linked")[0] != '\0') {
+        output_say("large data is linked, so writing to it changes the original: %s",
+                   json_text(copy, "linked"));
     }
     output_say(
         "wrote '%s' with the values of trial %lld; run it in the project directory:",
@@ -84,11 +110,9 @@ int best_command(const struct opts *opts, json_t *args)
     commands_adapt(opts, OUTPUT_TABLE, best);
     for (size_t i = 0; i < json_array_size(best); i++) {
         json_t *trial = json_array_get(best, i);
-        const char *fetch = json_str(trial, "fetch_config");
-        if (json_str(trial, "command") == NULL) {
-            if (fetch != NULL) {
-                output_say("fetch the config file with: %s", fetch);
-            }
+        bool in_copy = json_object_get(trial, "in_copy") != NULL;
+        const char *fetch = in_copy ? NULL : json_str(trial, "fetch_config");
+        if (in_copy ? source == NULL : json_str(trial, "command") == NULL) {
             output_say("no command repeats this trial: %s",
                        text_or(json_str(trial, "no_command"), "none was recorded"));
             return err_exit_status(ERR_STATE);

@@ -425,9 +425,11 @@ static void propose_training(const struct final_report *report, struct proposal 
     if (look_ask(report->look, "best", "sweep", json_text(report->sweep, "id"), &best,
                  NULL)
             == ERR_OK
-        && json_str(best, "command") != NULL) {
+        && (json_str(best, "command") != NULL
+            || json_object_get(best, "in_copy") != NULL)) {
         *out =
-            strstr(json_text(best, "command"), "winnow script ") != NULL
+            json_str(best, "command") == NULL
+                    || strstr(json_text(best, "command"), "winnow script ") != NULL
                 ? (struct proposal){ "best --source tuned", -1,
                                      "your code with the best values" }
                 : (struct proposal){ "best --command", -1, "the best trial's command" };

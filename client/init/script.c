@@ -124,8 +124,11 @@ enum err_code script_copy(const json_t *sweep,
     }
     AUTO_FREE char *start =
         mem_printf("%lld", (long long)json_int(sweep, "start_time"));
+    const json_t *in_copy = json_object_get(trial, "in_copy");
     const char *const arguments[] = { "source_copy",
-                                      json_text(trial, "command"),
+                                      json_text(in_copy != NULL ? in_copy : trial,
+                                                "command"),
+                                      json_text(in_copy, "config"),
                                       path,
                                       start,
                                       json_text(sweep, "directory"),

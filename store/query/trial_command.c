@@ -28,6 +28,24 @@ static void add_quoted(struct strbuf *out, const char *before, const char *word)
     shell_word_add(word, "\n", out);
 }
 
+/* Makes the fetched config's path absolute, as a trial's is, in any checkout. */
+static void add_word(struct line *line, const char *before, const char *word)
+{
+    const char *config = line->setting.config;
+    bool is_relative =
+        config != NULL && config[0] != '/' && !line->spec->project.needs_copy;
+    const char *at = is_relative ? strstr(word, config) : NULL;
+    strbuf_adds(&line->words, before);
+    for (; at != NULL; word = at, at = strstr(at + 1, config)) {
+        if (at > word) {
+            AUTO_FREE char *head = mem_strndup(word, (size_t)(at - word));
+            add_quoted(&line->words, "", head);
+        }
+        strbuf_adds(&line->words, "\"$PWD\"/");
+    }
+    add_quoted(&line->words, "", word);
+}
+
 static void
 add_variable(struct line *line, const char *prefix, const char *name, const char *value)
 {
@@ -35,7 +53,7 @@ add_variable(struct line *line, const char *prefix, const char *name, const char
     for (; *name != '\0'; name++) {
         strbuf_addc(&line->words, ascii_env_char(*name));
     }
-    add_quoted(&line->words, "=", value);
+    add_word(line, "=", value);
     strbuf_addc(&line->words, ' ');
 }
 
@@ -138,7 +156,7 @@ static void print_line(struct line *line, const struct argv *argv, struct strbuf
     line->words = STRBUF_INIT(JSON_BYTES_MAX);
     add_variables(line);
     for (size_t i = 0; i < argv->len; i++) {
-        add_quoted(&line->words, i > 0 ? " " : "", argv->words[i]);
+        add_word(line, i > 0 ? " " : "", argv->words[i]);
     }
     if (line->spec->project.workdir != NULL) {
         add_quoted(out, "cd ", line->spec->project.workdir);
@@ -177,6 +195,7 @@ static enum err_code put_line(json_t *trial,
     AUTO_FREE char *json = fsx_path_join(dir, "args.json");
     AUTO_FREE char *config =
         spec->config != NULL ? put_fetch_config(trial, spec) : NULL;
+    bool in_copy = config != NULL && spec->project.needs_copy;
     struct line line = { .spec = spec, .x = x, .dir = dir };
     line.setting =
         (struct command_setting){ .seed = spec_run_seed(spec, number),
@@ -185,7 +204,7 @@ static enum err_code put_line(json_t *trial,
                                   .run_id = json_text(trial, "run_id"),
                                   .artifacts = dir,
                                   .checkpoint_dir = dir,
-                                  .config = config,
+                                  .config = in_copy ? spec->config->path : config,
                                   .args_json_file = json,
                                   .inputs = inputs.ptr };
     CLEANUP(argv_fini) struct argv argv = { 0 };
@@ -194,14 +213,17 @@ static enum err_code put_line(json_t *trial,
         return err->code;
     }
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-    bool is_manual = config != NULL && spec->project.needs_copy;
-    if (is_manual) {
-        strbuf_addf(&text,
-                    "the program reads '%s' itself; put '%s' in its place, then run: ",
-                    spec->config->path, config);
-    }
     print_line(&line, &argv, &text);
-    json_put_str(trial, is_manual ? "no_command" : "command", strbuf_cstr(&text));
+    json_t *owner = trial;
+    if (in_copy) {
+        owner = json_pack("{ss}", "config", spec->config->path);
+        json_put(trial, "in_copy", owner);
+        json_put(trial, "no_command",
+                 json_sprintf("the program reads '%s' itself; `winnow best --source "
+                              "DIR` copies the project with the best values",
+                              spec->config->path));
+    }
+    json_put_str(owner, "command", strbuf_cstr(&text));
     return ERR_OK;
 }
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Copies a script or notebook with a trial's values (`winnow best --source`)."""
+"""Copies a script, notebook or project with a trial's values (`winnow best --source`)."""
 
 from __future__ import annotations
 
@@ -10,12 +10,15 @@ import json
 import os
 import re
 import shlex
+import shutil
 import tokenize
 from pathlib import Path
 from typing import Any, Iterator
 
 from . import constants, keywords, notebook
 from .constants import Edit, Place, span
+
+SAVED_MODEL = r"\.(pth?|ckpt|pkl|joblib|keras|h5|safetensors|onnx)$|\.pth\.|/checkpoints?/"
 
 
 def plain_edits(imported: dict[str, list[str]], text: str, tree: ast.AST,
@@ -88,18 +91,46 @@ def changed_files(script: Path, values: dict[str, str]) -> dict[Path, bytes]:
     return {Path(file): encode_like(Path(file), new) for file, new in texts.items()}
 
 
-def write_tree(source: Path, target: Path, files: dict[Path, bytes], top: Path) -> None:
-    """Links what is not in `files`, because programs look for data beside their code."""
+def is_large(path: Path) -> bool:
+    """By the limits of working copies."""
+    if path.is_dir():
+        return any(itertools.islice(path.rglob("*"), 1000, None))
+    return path.stat().st_size > (1 << 30 if re.search(SAVED_MODEL, str(path)) else 16 << 20)
+
+
+def write_tree(source: Path, target: Path, files: dict[Path, bytes],
+               parents: dict[Path, Path]) -> list[str]:
+    """Returns the data that is only linked. `parents` maps directories to their copies."""
+    real, linked = Path(os.path.realpath(source)), []
+    is_needed = any(source in path.parents for path in files)
     if source in files:
         with open(target, "xb") as file:
             file.write(files[source])
-    elif any(source in path.parents for path in files):
+    elif real in parents.values() or not os.access(source, os.R_OK):
+        pass  # the copy itself, or a broken link
+    elif not is_needed and (real in parents or (source / "bin/python").exists()):
+        target.symlink_to(os.path.relpath(parents.get(real, source), target.parent))
+    elif not is_needed and is_large(source):
+        target.symlink_to(os.path.relpath(source, target.parent))
+        linked.append(os.path.relpath(source))
+    elif source.is_dir():
         target.mkdir()
         for entry in source.iterdir():
-            if entry != top and entry.name not in ("__pycache__", ".git", ".winnow"):
-                write_tree(entry, target / entry.name, files, top)
-    else:
-        target.symlink_to(os.path.relpath(source, target.parent))
+            if entry.name not in ("__pycache__", ".git", ".winnow"):
+                linked += write_tree(entry, target / entry.name, files, {**parents, real: target})
+    elif source.is_file():
+        shutil.copy2(source, target)
+    return linked
+
+
+def copy_project(command: str, target: Path, root: Path, config: str) -> dict[str, Any]:
+    """Leaves the place of `config` free for the caller."""
+    (root / config).stat()  # fails outside the project
+    target.parent.mkdir(parents=True, exist_ok=True)
+    linked = write_tree(root, target, {root / config: b""}, {})
+    (target / config).unlink()
+    return {"path": str(target), "command": f"(cd {shlex.quote(str(target))} && {command})",
+            "config": str(target / config), "linked": ", ".join(linked)}
 
 
 def find_script(words: list[str]) -> tuple[int, Path]:
@@ -117,7 +148,7 @@ def copy(command: str, target: Path, start: float) -> dict[str, Any]:
     head, *tail = re.split(r"(?<!\S)[\w./-]*winnow script ", command, maxsplit=1)
     if not tail:
         raise ValueError("this sweep sets no constants with `winnow script`; use --command")
-    words = shlex.split(tail[0])
+    words = shlex.split(tail[0].replace('"$PWD"/', shlex.quote(os.getcwd()) + "/"))
     assignments = list(itertools.takewhile(lambda word: "=" in word, words))
     del words[:len(assignments)]
     at, script = find_script(words)
@@ -129,7 +160,7 @@ def copy(command: str, target: Path, start: float) -> dict[str, Any]:
     if root == script and target.suffix != script.suffix:
         target = target.with_name(target.name + script.suffix)
     target.parent.mkdir(parents=True, exist_ok=True)
-    write_tree(root, target, files, target)
+    linked = write_tree(root, target, files, {})
     new, where = target / script.relative_to(root), Path.cwd()
     if words[at] == "-m":
         where = target
@@ -144,16 +175,21 @@ def copy(command: str, target: Path, start: float) -> dict[str, Any]:
     if where != Path.cwd():
         program = os.path.abspath(words[0]) if "/" in words[0] else words[0]
         words[:1] = ["env", "-C", os.path.relpath(where), program]
-    return {"path": str(target), "command": head + shlex.join(words), "changed":
+    return {"path": str(target), "command": head + shlex.join(words),
+            "linked": ", ".join(linked), "changed":
             next((os.path.relpath(path) for path in files if path.stat().st_mtime > start), None)}
 
 
 def main(arguments: list[str]) -> dict[str, Any]:
-    command, path, start_ms, directory, project, workdir = arguments
+    command, config, path, start_ms, directory, project, workdir = arguments
     target = Path(path).parent.resolve() / Path(path).name
     top = Path(directory, project)
     try:
-        os.chdir(top / workdir if top.is_dir() else workdir)  # it may be on another machine
+        os.chdir(top if top.is_dir() else ".")  # it may be on another machine
+        if config:
+            return copy_project(command, target, Path.cwd(),
+                                os.path.normpath(Path(workdir, config)))
+        os.chdir(workdir)
         return copy(command, target, int(start_ms) / 1000)
     except FileExistsError as error:
         return {"error": f"'{error.filename}' already exists; choose another path"}

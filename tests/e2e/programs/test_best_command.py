@@ -13,7 +13,7 @@ from lab import equal, main
 PYTHON = sys.executable
 
 
-def sweep(lab, command: str, more: str = "") -> None:
+def sweep(lab, command: str, more: str = "") -> str:
     lab.write("sweep.yaml", f"""\
 sweep: 1
 name: s
@@ -24,7 +24,8 @@ space:
   text: {{choice: ["it's \\"a\\" $HOME"]}}
 budget: {{trials: 2}}
 {more}""")
-    lab.winnow("run", "sweep.yaml", "--http", "none", "-q")
+    done = lab.winnow("run", "sweep.yaml", "--http", "none")
+    return done.out + done.err
 
 
 def repeats(lab, *options: str) -> None:
@@ -54,13 +55,54 @@ print("loss=" + os.environ["WINNOW_PARAM_LR"])
 
 def config_file(lab) -> None:
     lab.write("c.json", '{"lr": 1.0, "text": ""}')
-    lab.write("t.py", "import json, sys\n"
+    lab.write("t.py", "import json, os, sys\nos.chdir('/')\nopen(sys.argv[2][4:])\n"
               "print('{text}\\nloss={lr}'.format(**json.load(open(sys.argv[1]))))")
-    sweep(lab, PYTHON + " t.py {config}", "config: c.json")
+    sweep(lab, PYTHON + " t.py {config} --c={config}", "config: c.json")
     repeats(lab, "--command")
     equal(lab.read("c.json"), '{"lr": 1.0, "text": ""}')
     equal(lab.winnow("best", "--command", "-k", "2").out.count("\n"), 2)
     assert "command" not in lab.winnow("best", "-k", "2", "-o", "csv").out
+
+
+def config_at_fixed_path(lab) -> None:
+    originals = {"a b/params/c.json": '{"lr": 1.0, "text": ""}', "a b/out/model": "earlier"}
+    for name, text in originals.items():
+        lab.write(name, text)
+    lab.write("a b/t.py", "import json\nopen('out/model', 'w')\n"
+              "print('{text}\\nloss={lr}'.format(**json.load(open('params/c.json'))))")
+    assert "--source tuned" in sweep(lab, PYTHON + " t.py",
+                                     "config: params/c.json\nproject: {workdir: a b}")
+    lab.fails("best", "--command", status=1, says="--source DIR")
+    for name in ("params", "out"):
+        os.rename(lab.path("a b/" + name), lab.path(name))
+        os.symlink(lab.path(name), lab.path("a b/" + name))
+    os.symlink("..", lab.path("a b/loop"))
+    for name in ("data.csv", "model.pt"):
+        os.truncate(lab.write(name, ""), 17 << 20)
+    repeats(lab, "--source", "new/tu ned")
+    equal({name: lab.read(name) for name in originals}, originals)
+    equal([p.name for p in Path(lab.path("new/tu ned")).iterdir() if p.is_symlink()], ["data.csv"])
+    lab.fails("best", "--source", ".", status=1, says="already exists")
+
+
+def matrix(lab) -> None:
+    sweep(lab, "echo loss={lr} size={size}", "matrix: {size: [1, 2]}")
+    printed = subprocess.check_output(lab.winnow("best", "s", "--command").out, shell=True,
+                                      cwd=lab.path(), text=True)
+    equal(printed.splitlines(), [lab.winnow("logs", trial["run_id"]).out.strip()
+                                 for trial in lab.json("best", "s")])
+    equal(re.findall("size=(.)", printed), ["1", "2"])
+    lab.fails("best", "s", "--source", "tuned", status=2, says="single trial")
+
+
+def ask_tell(lab) -> None:
+    path = lab.write("s.yaml", "sweep: 1\nname: s\nobjective: {metric: loss, goal: min}\n"
+                     "space: {x: {float: [0, 1]}}\nbudget: {trials: 1}")
+    subprocess.run([os.environ["WINNOW_UNDER_TEST"], "ask-tell", path, "--home", lab.home],
+                   input=b'{"ask":true}\n{"tell":0,"value":1}\n', check=True,
+                   capture_output=True, env=lab.env)
+    assert "asked winnow" in lab.json("best")["no_command"]
+    lab.fails("best", "--command", status=1, says="asked winnow")
 
 
 def script(lab) -> None:
@@ -97,4 +139,5 @@ def notebook(lab) -> None:
     equal(json.loads(lab.read("tuned.ipynb")), document(lab.json("best")["params"]["lr"]))
 
 
-main(arguments_and_variables, config_file, script, modules, notebook)
+main(arguments_and_variables, config_file, config_at_fixed_path, matrix, ask_tell,
+     script, modules, notebook)
