@@ -43,8 +43,6 @@ def pause_after(lab, x):
     wait_for(f"trial {x}", lambda: str(x) in lab.lines("starts"))
     lab.winnow("pause", "s")
     lab.write(f"go{x}", "")
-    wait_for("the job to be cancelled", lambda: os.path.exists(lab.path("cancelled")))
-    os.remove(lab.path("cancelled"))
 
 
 def resuming_while_the_coordinator_exits(lab):
@@ -53,11 +51,13 @@ def resuming_while_the_coordinator_exits(lab):
     for x, command in enumerate((RESUME, RUN), 1):
         lab.write("hold-agent", "")
         pause_after(lab, x)
+        wait_for("the job to be cancelled", lambda: os.path.exists(lab.path("cancelled")))
+        os.remove(lab.path("cancelled"))
         again = lab.start(*command)
         again.wait_err("previous command to exit")
         os.remove(lab.path("hold-agent"))
         equal(again.wait(), 0, again.err())
-    pause_after(lab, 3)
+    pause_after(lab, 3)  # this job is not held, so it may end before it is cancelled
     await_no_jobs(lab)
     lab.winnow(*RESUME)
     finish(lab, 4)
