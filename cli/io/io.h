@@ -123,7 +123,7 @@
     X(TOP, "top", 'k', "N", "show the N best trials, with their gap to the best")      \
     X(REPEATS, "repeats", 0, "N", "additional runs of each trial (default 5)")         \
     X(COMMAND, "command", 0, NULL, "print only the shell command of the trial")        \
-    X(SOURCE, "source", 0, "PATH", "copy the script or notebook with the best values") \
+    X(SOURCE, "source", 0, "PATH", "copy your code with the best values")              \
     X(PREFER, "prefer", 0, "CONDITIONS",                                               \
       "best trial that meets conditions, such as 'latency < 20, size < 3e6'")          \
     X(EXPECTED, "expected", 0, NULL, "rank noisy results by a model of all trials")    \

@@ -129,7 +129,8 @@ struct command_template;
 /* Replaces this process; `words` follow `winnow script`. Returns only errors. */
 enum err_code script_exec(char *const *words, struct err *err) MUST_USE;
 /* Writes the trial's source, with its values, to the new `path`. The result has `path`,
- * the `command` that runs it, and perhaps a file that has `changed` since. */
+ * the `command` that runs it, the data that is only `linked`, and perhaps a file that
+ * has `changed` since, or the path of a `config` that the caller must write. */
 enum err_code script_copy(const json_t *sweep,
                           const json_t *trial,
                           const char *path,

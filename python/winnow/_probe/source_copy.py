@@ -125,7 +125,8 @@ def write_tree(source: Path, target: Path, files: dict[Path, bytes],
 
 def copy_project(command: str, target: Path, root: Path, config: str) -> dict[str, Any]:
     """Leaves the place of `config` free for the caller."""
-    (root / config).stat()  # fails outside the project
+    if config.startswith(("/", "../")) or not (root / config).is_file():
+        raise ValueError(f"'{config}' is not a file in the project")
     target.parent.mkdir(parents=True, exist_ok=True)
     linked = write_tree(root, target, {root / config: b""}, {})
     (target / config).unlink()
