@@ -20,6 +20,7 @@ from .request import LIBRARY_DIRECTORIES, Request, is_library_directory
 SAVE_EVERY_MODULES = 100
 # After this long without an import, preloading would gain little, and a restart lose much.
 LATE_SECONDS = 30
+HARMLESS_WRITERS = "tempfile", "sitecustomize"  # the agent's hooks have that name
 OWN_CODE = os.path.dirname(os.path.dirname(__file__))
 
 
@@ -131,7 +132,7 @@ class Recorder:
         while frame is not None:
             name, file = str(frame.f_globals.get("__name__")), frame.f_code.co_filename
             if name != "winnow.optuna_runner.script_files":  # it wraps `open`
-                if file.startswith(OWN_CODE) or "importlib" in name or name == "tempfile":
+                if file.startswith(OWN_CODE) or "importlib" in name or name in HARMLESS_WRITERS:
                     return False
                 if not self.libraries.has_frame(frame) or is_in_packages(file):
                     return not self.libraries.has_frame(frame)
