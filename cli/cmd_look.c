@@ -454,7 +454,9 @@ static int cmd_trials(const struct opts *opts)
     const char *state = opts->values[OPT_STATE];
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
+    AUTO_PAGES struct pages checked = { .look = NULL }; /* before the home is needed */
     if ((state != NULL && check_state(state, &err) != ERR_OK)
+        || pages_init(&checked, opts, NULL, &err) != ERR_OK
         || list_open(opts, &format, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
