@@ -165,7 +165,8 @@ mutant(lowered_budget_ignored coordinator/engine/schedule/sched.c
 # What the simulation found once; it must find it again.
 mutant(place_kept agent/engine/core_attempt.c
   [==[        place_shut(core, attempt); /* the coordinator]==]
-  [==[        /* the coordinator]==])
+  [==[        /* the coordinator]==]
+  --seeds 137..1136)
 
 mutant(superseded_hands_over agent/engine/core_attempt.c
   [==[if (!attempt->forgotten && !attempt->superseded) {]==]
@@ -272,7 +273,7 @@ mutant(finished_parts_forgotten coordinator/engine/trials/engine_stop.c
   [==[    (void)keep_parts;]==])
 
 mutant(late_points_judged coordinator/engine/apply/apply_points.c
-  [==[return known ? record->seq : INT64_MAX;]==]
+  [==[return known ? record->seq - (is_made_up ? 1 : 0) : INT64_MAX;]==]
   [==[return known ? INT64_MAX : INT64_MAX;]==])
 
 mutant(agents_stop_misdated agent/engine/core_limits.c
@@ -317,12 +318,15 @@ mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
 
 mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
   [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]
-  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_CANCELLED]==])
+  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_CANCELLED]==]
+  --seeds 47..1046)
 
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.
 mutant(doubted_failures_pause coordinator/engine/engine_sweep.c
-  [==[if (fails_too_often(sweep, failed - doubted, ended - doubted)) {]==]
-  [==[if (doubted < UINT32_MAX || ended == 0) {]==]
+  [==[    if (!sweep->is_pause_deferred
+        || !fails_too_often(sweep, failed - moving, ended - moving)
+        || (]==]
+  [==[    if (!sweep->is_pause_deferred || (false && ]==]
   --seeds 778..1777)
 
 # Who is drained gets nothing new, also as a new process.
@@ -360,8 +364,8 @@ mutant(job_refused_for_ever coordinator/pool/pool.c
   [==[1000;]==] --jobs)
 
 mutant(runs_judged_early coordinator/engine/trials/repeats.c
-  [==[    if (tale.open > 0) {]==]
-  [==[    if (tale.open > 1) {]==])
+  [==[    if (tale.open > 0]==]
+  [==[    if (tale.open > 1]==])
 
 mutant(runs_judged_by_first coordinator/engine/trials/repeats.c
   [==[            values[len++] = run->value;]==]
@@ -374,9 +378,9 @@ mutant(assigned_while_collecting coordinator/engine/engine.c
 
 mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {
-        adopt(engine, attempt,]==]
+        /* The attempt whose]==]
   [==[    if (false) {
-        adopt(engine, attempt,]==]
+        /* The attempt whose]==]
   --seeds 30..1029)
 
 mutant(held_twice coordinator/engine/schedule/holds.c

@@ -55,7 +55,8 @@ def direct(lab):
 
 
 def sees(lab, script, *expected):
-    got = chaos(lab, grid("g", 1, 1, script), "--kills", "0", "--partitions", "0", status=1)
+    got = chaos(lab, grid("g", 1, 1, script), "--kills", "0", "--partitions", "0",
+                "--agents", "1", status=1)  # with two, a failed trial may run on both
     equal(got["verdict"], "violated")
     equal(len(got["violations"]), len(expected), got["violations"])
     for text in expected:
