@@ -11,7 +11,8 @@
 enum {
     SCORE_NONE,
     SCORE_UNKNOWN_NAME,
-    SCORE_HELD_OUT, /* with an unknown name */
+    SCORE_AMONG_SETTINGS, /* a metric's name in a file such as params.txt */
+    SCORE_HELD_OUT,       /* with an unknown name */
     SCORE_NAMED,
     SCORE_TENSORBOARD =
         SCORE_NAMED + 2 * METRIC_ROLE_RESULT, /* its names are not known */
@@ -105,7 +106,7 @@ static struct reported find_reported(const struct inference *init, const json_t 
         if (score == SCORE_NONE) {
             continue;
         }
-        bool is_rival = found.best != NULL && (score - 1) / 2 == (found.score - 1) / 2;
+        bool is_rival = found.best != NULL && score / 2 == found.score / 2;
         found.rivals = is_rival              ? found.rivals + 1
                        : score > found.score ? 0
                                              : found.rivals;
@@ -144,6 +145,19 @@ static struct unread find_bare_number(struct inference *init, const json_t *repo
     };
 }
 
+/* A file that is named like saved settings is the last resort, unless the user asks for
+ * one of its names. */
+static int
+score_in_file(const struct inference *init, const json_t *file, const char *name)
+{
+    int score = score_name(init, name, STR_LIT(""));
+    if (!json_flag(file, "has_settings") || score == SCORE_STATED) {
+        return score;
+    }
+    return score >= SCORE_NAMED && !is_setting(init, name) ? SCORE_AMONG_SETTINGS
+                                                           : SCORE_NONE;
+}
+
 static struct unread find_unread(struct inference *init, const json_t *report)
 {
     const json_t *files = json_object_get(report, "result_files");
@@ -163,7 +177,7 @@ static struct unread find_unread(struct inference *init, const json_t *report)
             best = next;
         }
         for (size_t k = 0; (next.metric = facts_item(file, "names", k)) != NULL; k++) {
-            next.score = score_name(init, next.metric, STR_LIT(""));
+            next.score = score_in_file(init, file, next.metric);
             best = next.score > best.score ? next : best;
         }
     }

@@ -77,7 +77,7 @@ read_names(const char *directory, const char *path, const struct format *format)
 
 void result_files_add(json_t *files, const char *directory, const char *path)
 {
-    if (json_array_size(files) == FILES_MAX || delivery_wants_file(path)) {
+    if (json_array_size(files) == FILES_MAX) {
         return;
     }
     for (const struct format *format = formats; format < formats + ARRAY_LEN(formats);
@@ -87,6 +87,7 @@ void result_files_add(json_t *files, const char *directory, const char *path)
                 path_for_all_trials(str_from(path), format->names == NULL);
             json_t *file = json_object_with("source", format->source);
             json_put_str(file, "path", pattern);
+            json_put_bool(file, "has_settings", delivery_wants_file(path));
             if (format->names != NULL) {
                 json_put(file, "names", read_names(directory, path, format));
             }

@@ -115,6 +115,19 @@ open(path, "w").write({text!r}.replace("LR", str(lr)))""")
         equal([t["value"] == t["params"]["lr"] for t in lab.json("trials", "last")], [True] * 2)
 
 
+def results_among_settings(lab):
+    lab.write("hyper_params.txt", "final_test_loss : 7\n")
+    save = """lr = parser.parse_args().lr
+open("hyper_params.txt", "a").write(f"width : 3\\nfinal_test_loss : {lr}\\n")
+"""
+    for code, *options in ("",), ("print('val_acc=1')", "--minimize", "final_test_loss"):
+        init(lab, save + code, *options)
+        lab.winnow("run", "sweep.yaml", "--new", "--set", "budget.trials=2", "--http", "none")
+        equal([t["value"] == t["params"]["lr"] for t in lab.json("trials", "last")], [True] * 2)
+    init(lab, save + "print('acc=1')")
+    assert "metric: acc," in key_of(lab, "objective")
+
+
 def a_bare_number(lab):
     for options, objective in ((), "result, goal: min"), (("--maximize", "acc"), "acc, goal: max"):
         said = init(lab, "print('n=3'); print(parser.parse_args().lr + 0.5)", *options).err
@@ -177,4 +190,5 @@ main(constants_of_the_code_that_ran, trials_keep_the_seed,
      data_beside_the_project, result_of_a_cell_beats_a_training_loss,
      observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
      cut_short_is_undecided, goals, results_in_files, no_objective_no_file,
+     results_among_settings,
      toml_config, a_bare_number, a_penalty_in_the_loss_is_not_searched)
