@@ -5,10 +5,13 @@
 #include "client/init/internal.h"
 
 #include "base/sys/fsx.h"
+#include "base/sys/walk.h"
 #include "core/spec/project_path.h"
+#include "package/package.h"
 
 enum {
-    CANDIDATES_MAX = 16
+    CANDIDATES_MAX = 16,
+    ENTRIES_MAX = 20000 /* that are searched for a name */
 };
 
 struct candidate {
@@ -128,6 +131,40 @@ static void find_named(struct inference *init, struct candidates *found)
         const struct setting *setting = &init->settings.list.ptr[i];
         if (!setting->given && may_name_config(setting)) {
             add_candidate(init, found, default_file(init, found->wrapper, setting), i);
+        }
+    }
+}
+
+/* The project's file of this name; NULL unless there is exactly one. */
+static const char *only_file_named(struct inference *init, const char *name)
+{
+    const char *path = NULL;
+    AUTO_WALK struct walk walk = walk_open(".");
+    for (size_t n = 0; n < ENTRIES_MAX && walk_next(&walk); n++) {
+        if (S_ISDIR(walk.status.st_mode)
+            && (walk.name[0] == '.' || entry_is_home(walk.path)
+                || entry_is_environment(walk.path))) {
+            walk_prune(&walk);
+        } else if (strcmp(walk.name, name) == 0) {
+            if (path != NULL) {
+                return NULL;
+            }
+            path = draft_keep(&init->draft, "%s", walk.relative);
+        }
+    }
+    return path;
+}
+
+/* The program adds the directory itself, so the option must keep its value. */
+static void find_by_base_name(struct inference *init, struct candidates *found)
+{
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        const struct setting *setting = &init->settings.list.ptr[i];
+        const char *name = setting->given ? setting->default_value
+                                          : default_file(init, found->wrapper, setting);
+        if (config_is_path(name) && may_name_config(setting) && !fsx_exists(name)) {
+            add_candidate(init, found, text_or(only_file_named(init, name), ""),
+                          GIVEN_NO_SETTING);
         }
     }
 }
@@ -436,6 +473,7 @@ void config_draft_read(struct inference *init, bool any)
     struct candidates found = { .wrapper = strbuf_str(&wrapper), .any = any };
     find_named(init, &found);
     const struct candidate *chosen = best_of(&found);
+    find_by_base_name(init, &found);
     find_fixed(init, &found);
     chosen = chosen != NULL ? chosen : best_of(&found);
     if (chosen != NULL) {

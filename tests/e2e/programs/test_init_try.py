@@ -159,6 +159,18 @@ def toml_config(lab):
           [True] * 2)
 
 
+def config_without_its_directory(lab):
+    lab.write("params/p.json", '{"dropout": 0.1}')
+    code = """parser.add_argument("--params", default="p.json")
+path = os.path.join("./params", parser.parse_args().params)
+print("val_loss:", json.load(open(path))["dropout"])"""
+    init(lab, code)
+    lab.winnow("run", "sweep.yaml", "--set", "budget.trials=2", "--http", "none")
+    equal([t["value"] == t["params"]["dropout"] for t in lab.json("trials", "last")], [True] * 2)
+    lab.write("old/p.json", '{"dropout": 0.1}')
+    assert "no hyperparameter" in init(lab, code, status=2).err
+
+
 def constants_of_the_code_that_ran(lab):
     lab.write("nets/small.py", "LR = 0.01\nif __name__ == '__main__':\n    hidden = 8; hidden")
     lab.write("unused.py", "DROPOUT = 0.1; print(DROPOUT)")
@@ -190,5 +202,5 @@ main(constants_of_the_code_that_ran, trials_keep_the_seed,
      data_beside_the_project, result_of_a_cell_beats_a_training_loss,
      observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
      cut_short_is_undecided, goals, results_in_files, no_objective_no_file,
-     results_among_settings,
+     results_among_settings, config_without_its_directory,
      toml_config, a_bare_number, a_penalty_in_the_loss_is_not_searched)
