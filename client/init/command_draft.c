@@ -542,6 +542,13 @@ static void write_added(struct writer *w, enum place place)
 
 /* ---- the settings, for the review ---- */
 
+static bool is_counter(const struct setting *setting)
+{
+    AUTO_FREE char *update =
+        mem_printf("\\b\\Q%.*s\\E *[-+]=", STR_ARG(setting_leaf(setting)));
+    return setting->constant && finds(update, str_from(setting->uses));
+}
+
 static enum setting_rank rank_of(const struct setting *setting,
                                  const struct decision *decision)
 {
@@ -553,9 +560,9 @@ static enum setting_rank rank_of(const struct setting *setting,
         || (!decision->choice.is_unlikely && meaning_find(setting) != NULL)) {
         return SETTING_LIKELY;
     }
-    return !has_range                     ? SETTING_OTHER
-           : decision->choice.is_unlikely ? SETTING_UNLIKELY
-                                          : SETTING_POSSIBLE;
+    return !has_range                                            ? SETTING_OTHER
+           : decision->choice.is_unlikely || is_counter(setting) ? SETTING_UNLIKELY
+                                                                 : SETTING_POSSIBLE;
 }
 
 static void list_settings(struct writer *w)

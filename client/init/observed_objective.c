@@ -64,6 +64,20 @@ static bool never_changes(const json_t *metric)
     return json_equal(json_object_get(metric, "min"), json_object_get(metric, "max"));
 }
 
+/* Whether the source has this name and value, as in `test_size=0.2`. Counters start at
+ * zero, and may stay there. */
+static bool repeats_literal(const struct inference *init, const json_t *metric)
+{
+    const char *name = json_text(metric, "key");
+    double value = json_num(metric, "value");
+    if (value == 0 || !finds("^\\w+$", str_from(name))) {
+        return false;
+    }
+    AUTO_FREE char *literal = mem_printf(
+        "[(,{] *(?:%s *=|[\"']%s[\"'] *:) *\\Q%g\\E *[,)}]", name, name, value);
+    return finds(literal, strbuf_str(&init->source));
+}
+
 /* Whole numbers that count up from 0 or 1 are labels, such as those of classes. */
 static bool counts_up(const json_t *metric)
 {
@@ -80,6 +94,9 @@ static int score_metric(const struct inference *init, const json_t *metric)
     int score = score_name(init, name, str_from(json_text(metric, "line")));
     bool is_guess = strcmp(name, init->objective.metric) == 0;
     if (score < SCORE_STATED && counts_up(metric)) {
+        return SCORE_NONE;
+    }
+    if (score < SCORE_NAMED && never_changes(metric) && repeats_literal(init, metric)) {
         return SCORE_NONE;
     }
     if (json_flag(metric, "summary") && score >= SCORE_HELD_OUT

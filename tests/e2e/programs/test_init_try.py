@@ -143,6 +143,20 @@ print(f"val_loss={val_loss}")""")
     assert "l2:" not in lab.read("sweep.yaml")
 
 
+def echoes_and_counters_are_not_offered(lab):
+    lab.write("train.py", """lr = 0.1
+correct = 0
+correct += 1
+def split():
+    params = {'test_size': 0.2}
+    print(params)
+split()
+print('loss:', lr * correct)""")
+    said = lab.winnow("init", "--try", "python3", "train.py").err
+    assert "test_size" not in said.partition("Settings to search")[0], said
+    assert "correct" in said.partition("Also:")[2], said
+
+
 def no_objective_no_file(lab):
     for code, options in ("print('done')", ()), ("print('loss=1')", ("--maximize", "acc")):
         said = init(lab, "parser.parse_args().lr; " + code, *options, status=1).err
@@ -202,5 +216,5 @@ main(constants_of_the_code_that_ran, trials_keep_the_seed,
      data_beside_the_project, result_of_a_cell_beats_a_training_loss,
      observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
      cut_short_is_undecided, goals, results_in_files, no_objective_no_file,
-     results_among_settings, config_without_its_directory,
+     results_among_settings, config_without_its_directory, echoes_and_counters_are_not_offered,
      toml_config, a_bare_number, a_penalty_in_the_loss_is_not_searched)
