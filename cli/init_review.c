@@ -34,6 +34,7 @@ struct review {
     json_t *items;   /* names of metrics and flags of settings */
     json_t *kept;    /* answers that `input` points to */
     bool shows_all;
+    bool is_sampled; /* the trial had a value that is not the program's default */
 };
 
 static void review_fini(struct review *review)
@@ -49,6 +50,10 @@ static void number_items(struct review *review)
     json_t *row = NULL;
     review->metrics = json_copy(review->draft->metrics);
     review->items = json_array();
+    const struct sweep_spec *spec = review->draft->spec;
+    for (size_t i = 0; spec != NULL && i < spec->space->len; i++) {
+        review->is_sampled |= !spec->space->params[i].has_guess;
+    }
     json_object_foreach(review->metrics, key, row)
     {
         json_push(review->items, json_string(key));
@@ -142,7 +147,9 @@ static void show_objective(const struct review *review, const char *name)
         strbuf_addf(&text, " at the %s step", read);
     }
     if (value != NULL) {
-        strbuf_adds(&text, is_mean ? " (latest " : " (now ");
+        strbuf_adds(&text, is_mean              ? " (latest "
+                           : review->is_sampled ? " (one sample gave "
+                                                : " (now ");
         output_cell(value, &text);
         strbuf_addc(&text, ')');
     } else if (review->input.is_tried) {

@@ -246,6 +246,10 @@ enum err_code try_point(const struct sweep_spec *spec,
                != ERR_OK) {
         return err->code;
     }
+    if (defaults == NULL) {
+        return ERR_OK; /* the caller wants the program's own result, not distinct echoes
+                        */
+    }
     if (total_ambiguity(&m, x_out) > 0) {
         move_all(&m, x_out);
     }

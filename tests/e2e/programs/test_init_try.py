@@ -157,6 +157,14 @@ print('loss:', lr * correct)""")
     assert "correct" in said.partition("Also:")[2], said
 
 
+def now_is_the_unchanged_result(lab):
+    for default, expected in (0.01, "(now 0.02)"), (None, "(one sample gave "):
+        said = init(lab, f"""parser.add_argument("--dropout", type=float, default={default})
+args = parser.parse_args()
+print("val_acc:", args.lr + args.dropout)""").err
+        assert expected in said, said
+
+
 def no_objective_no_file(lab):
     for code, options in ("print('done')", ()), ("print('loss=1')", ("--maximize", "acc")):
         said = init(lab, "parser.parse_args().lr; " + code, *options, status=1).err
@@ -217,4 +225,5 @@ main(constants_of_the_code_that_ran, trials_keep_the_seed,
      observations_replace_guesses, escaped_options_stay, the_users_sitecustomize_runs,
      cut_short_is_undecided, goals, results_in_files, no_objective_no_file,
      results_among_settings, config_without_its_directory, echoes_and_counters_are_not_offered,
+     now_is_the_unchanged_result,
      toml_config, a_bare_number, a_penalty_in_the_loss_is_not_searched)
