@@ -48,20 +48,31 @@ static int score_name(const struct inference *init, const char *name, struct str
                                          : SCORE_UNKNOWN_NAME;
 }
 
-static bool is_setting(const struct inference *init, const char *name)
+static const struct setting *find_setting(const struct inference *init,
+                                          const char *name)
 {
     const struct setting printed = { .flag = name };
     for (size_t i = 0; i < init->settings.list.len; i++) {
         if (meaning_is_same(&init->settings.list.ptr[i], &printed)) {
-            return true;
+            return &init->settings.list.ptr[i];
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool never_changes(const json_t *metric)
 {
     return json_equal(json_object_get(metric, "min"), json_object_get(metric, "max"));
+}
+
+static bool repeats_setting(const struct inference *init, const json_t *metric)
+{
+    const struct setting *setting = find_setting(init, json_text(metric, "key"));
+    double value = 0;
+    return setting != NULL
+           && (never_changes(metric)
+               || (num_parse_f64(str_from(setting->default_value), &value) == ERR_OK
+                   && value == json_num(metric, "value")));
 }
 
 /* Whether the source has this name and value, as in `test_size=0.2`. Counters start at
@@ -103,8 +114,7 @@ static int score_metric(const struct inference *init, const json_t *metric)
         && score < SCORE_STATED) {
         return SCORE_SUMMARY + (metric_role_of(str_from(name)) != METRIC_ROLE_TEST);
     }
-    return !is_guess && never_changes(metric) && is_setting(init, name) ? SCORE_NONE
-                                                                        : score;
+    return !is_guess && repeats_setting(init, metric) ? SCORE_NONE : score;
 }
 
 struct reported {
@@ -171,8 +181,9 @@ score_in_file(const struct inference *init, const json_t *file, const char *name
     if (!json_flag(file, "has_settings") || score == SCORE_STATED) {
         return score;
     }
-    return score >= SCORE_NAMED && !is_setting(init, name) ? SCORE_AMONG_SETTINGS
-                                                           : SCORE_NONE;
+    return score >= SCORE_NAMED && find_setting(init, name) == NULL
+               ? SCORE_AMONG_SETTINGS
+               : SCORE_NONE;
 }
 
 static struct unread find_unread(struct inference *init, const json_t *report)

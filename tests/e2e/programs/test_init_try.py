@@ -151,9 +151,11 @@ def split():
     params = {'test_size': 0.2}
     print(params)
 split()
+knob = 3
+print('knob: 7'); print('knob:', knob)
 print('loss:', lr * correct)""")
     said = lab.winnow("init", "--try", "python3", "train.py").err
-    assert "test_size" not in said.partition("Settings to search")[0], said
+    assert "(*)" in said and "( )" not in said and "Minimise loss" in said, said
     assert "correct" in said.partition("Also:")[2], said
 
 
