@@ -247,8 +247,7 @@ enum err_code try_point(const struct sweep_spec *spec,
         return err->code;
     }
     if (defaults == NULL) {
-        return ERR_OK; /* the caller wants the program's own result, not distinct echoes
-                        */
+        return ERR_OK; /* the caller wants the unchanged program's result */
     }
     if (total_ambiguity(&m, x_out) > 0) {
         move_all(&m, x_out);
