@@ -166,7 +166,7 @@ class Imports:
 
     def note_changes(self, step: Step, before: dict[state.Key, object]) -> None:
         step.reads.update({key: before[key] for key in state.STREAMS})  # any import may look
-        if any(step.output):
+        if step.uses_logger or any(step.output):
             step.reads[state.LOGGER, None] = before[state.LOGGER, None]
         for key in step.writes:
             self.initial.setdefault(key, step.variables.get(key[1]))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import logging
 import os
 import sys
 from collections.abc import Callable, Iterator
@@ -26,6 +27,7 @@ class Step:
         self.writes: dict[state.Key, object] = {}
         self.variables = dict(os.environ)  # at its start
         self.lists_variables = False
+        self.uses_logger = False
         self.native: set[str] = set()  # shared libraries
         self.names: set[str] = set()  # top-level modules that were looked for
         self.output = [b"", b""]
@@ -117,6 +119,30 @@ class Observer:
                                               "__setitem__": write, "__delitem__": write})
 
     @contextlib.contextmanager
+    def observing_loggers(self) -> Iterator[None]:
+        is_enabled, set_level = logging.Logger.isEnabledFor, logging.Logger.setLevel
+
+        def check(logger: logging.Logger, level: int) -> bool:
+            deciding = logger
+            while not deciding.level and deciding.parent:
+                deciding = deciding.parent
+            if self.step is not None and deciding is logging.root:
+                self.read(state.LOG_LEVEL, str(level))
+                self.step.uses_logger |= is_enabled(logger, level)
+            return is_enabled(logger, level)
+
+        def change(logger: logging.Logger, level: Any) -> None:
+            if self.step is not None and logger is logging.root:
+                self.step.uses_logger = True
+            set_level(logger, level)
+
+        setattr(logging.Logger, "isEnabledFor", check)
+        setattr(logging.Logger, "setLevel", change)
+        yield
+        setattr(logging.Logger, "isEnabledFor", is_enabled)
+        setattr(logging.Logger, "setLevel", set_level)
+
+    @contextlib.contextmanager
     def installed(self) -> Iterator[None]:
         environment, argv, stat = type(os.environ), sys.argv, os.stat
         stop_auditing = add_audit_hook(self.audit)
@@ -124,7 +150,8 @@ class Observer:
         vars(os)["stat"] = functools.wraps(stat)(functools.partial(self.stat, stat))
         sys.argv = self.argv
         sys.meta_path.insert(0, self)
-        yield
+        with self.observing_loggers():
+            yield
         sys.meta_path.remove(self)
         os.environ.__class__, sys.argv, os.stat = environment, argv, stat
         stop_auditing()

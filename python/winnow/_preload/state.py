@@ -2,6 +2,7 @@
 """What both scripts and imports can read or change, so that their order matters."""
 from __future__ import annotations
 
+import logging
 import os
 import random
 import signal
@@ -35,10 +36,9 @@ def _of_module(name: str, read: Callable[[Any], object], default: object) -> Cal
     return get
 
 
-def _set_logger(_: None, value: tuple[list[object], int]) -> None:
-    root = sys.modules["logging"].root
-    root.handlers[:] = value[0]
-    root.setLevel(value[1])
+def _set_logger(_: None, value: tuple[list[logging.Handler], int]) -> None:
+    logging.root.handlers[:] = value[0]
+    logging.root.setLevel(value[1])
 
 
 VARIABLE = Kind("{}", lambda name: os.environ.get(name), _set_variable)
@@ -50,9 +50,9 @@ DIRECTORY = Kind("the working directory", lambda _: os.getcwd())
 STREAM = Kind("sys.{}", lambda name: getattr(sys, name),
               lambda name, stream: setattr(sys, name, stream))
 SIGNAL = Kind("the handler of {.name}", signal.getsignal, signal.signal)
-LOGGER = Kind("the root logger", _of_module(
-    "logging", lambda logging: (logging.root.handlers[:], logging.root.level), ([], 30)),
-    _set_logger)
+LOGGER = Kind("the root logger", lambda _: (logging.root.handlers[:], logging.root.level),
+              _set_logger)
+LOG_LEVEL = Kind("the log level", lambda level: logging.root.level <= int(level))
 START_METHOD = Kind("the start method of multiprocessing", _of_module(
     "multiprocessing", lambda module: module.get_start_method(allow_none=True), None),
     lambda _, method: sys.modules["multiprocessing"].set_start_method(method, force=True))
