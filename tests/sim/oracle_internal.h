@@ -70,9 +70,9 @@ struct o_trial {
     bool cut_by_stop;          /* cancelled because its sweep was stopped */
     bool was_over;             /* finished, pruned or cancelled once */
     bool dropped;              /* its files are not kept */
+    uint64_t failed_at;        /* bits of the agents whose fault its failures may be */
     uint64_t ended_at;         /* number of the record of its newest attempt's end */
     bool blames;               /* … which failed as if it was the agent's fault */
-    uint64_t failed_at;        /* bits of the agents at which it failed so */
     uint32_t moves_from;       /* the agent that its next attempt must avoid; 0: none */
     double value;
     double results[RESULTS_MAX]; /* by the file then */

@@ -85,7 +85,7 @@ static void forget_trial(struct engine *engine,
                          const struct trial *trial)
 {
     const struct node_failure *failure = find_failure(node, trial);
-    if (failure != NULL) {
+    if (node != NULL && failure != NULL) {
         remove_failure(engine, node, (size_t)(failure - node->failures.ptr));
     }
 }
