@@ -2,6 +2,7 @@
 """Signals that end an agent: its trials end, are reported, and wait for another agent."""
 
 import contextlib
+import glob
 import os
 import signal
 import subprocess
@@ -35,8 +36,8 @@ def reach_hold(lab, n):
 def tree(pid):
     """All processes below this one, children first."""
     found = []
-    for task in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{task}/children") as f:
+    for path in glob.glob(f"/proc/{pid}/task/*/children"):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(path) as f:
             for child in f.read().split():
                 found += tree(int(child)) + [int(child)]
     return found
