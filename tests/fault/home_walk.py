@@ -147,6 +147,8 @@ class Walk:
     def backup(self):
         copy = os.path.join(self.random.choice([self.lab.folder, self.disk.path]), "copy")
         if self.winnow("backup", copy):
+            # The copy may have taken the last space, and SQLite needs some to open it.
+            copy = shutil.move(copy, self.lab.path("checked"))
             self.check_integrity(copy)
             shutil.rmtree(copy)
 
