@@ -543,7 +543,8 @@ static void tell_aside(const struct asking *ask, const struct resources *need)
                 left_ms > 0 ? "one test attempt in " : "one test attempt at a time",
                 left_ms > 0 ? left : "");
     because(ask, EXPLAIN_ASIDE, strbuf_take(&text),
-            mem_strdup("wait for an attempt to succeed there, or restart that agent"));
+            mem_printf("wait for an attempt to succeed there%s",
+                       first->in_job ? "" : ", or restart that agent"));
 }
 
 static void tell_outdated(const struct asking *ask)
