@@ -111,7 +111,7 @@ describe_progress(const struct where *where, const char *sweep_id, struct strbuf
             const char *key = json_text(metric, "key");
             if (output_is_for_tables(key)
                 && (int)metric_role_of(str_from(key)) == role) {
-                strbuf_adds(line, line->len > 0 ? ", " : "Ctrl-C goes on with: ");
+                strbuf_adds(line, line->len > 0 ? ", " : "Ctrl-C continues with: ");
                 output_clean(key, line);
                 strbuf_addc(line, ' ');
                 output_cell(json_object_get(metric, "value"), line);
@@ -149,7 +149,7 @@ static int run_trial(struct try_run *run, struct err *err)
         return output_fail(err);
     }
     const char *limit = run->sweep->options.limit;
-    output_say("running one trial%s%s; Ctrl-C goes on with its metrics so far",
+    output_say("running one trial%s%s; Ctrl-C continues with its metrics so far",
                limit != NULL ? " for at most " : "", limit != NULL ? limit : "");
     return local_run(&config);
 }

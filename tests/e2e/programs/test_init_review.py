@@ -83,7 +83,7 @@ print('cca_niart'[::-1] + '=0.25', 'and so on ' * 9 + 'to the end')
 import time; time.sleep(3600)"""))
         terminal = Terminal([WINNOW, "init", "--force", "--try", "python3", "train.py"],
                             (24, 200), cwd=lab.folder, env=lab.env)
-        terminal.expect("Ctrl-C goes on with: train_acc 0.25")
+        terminal.expect("Ctrl-C continues with: train_acc 0.25")
         terminal.type("\n")
         terminal.process.send_signal(signal.SIGINT)  # typing it would discard the Enter
         screens = terminal.converse(PROMPTS, (*answers, "\n"))
