@@ -10,6 +10,7 @@
 
 #define STAT_BYTES_MAX 4096u
 /* Words behind the command: its state is the first. */
+#define STAT_THREADS    17
 #define STAT_START_TIME 19
 
 bool process_start_time(pid_t pid, uint64_t *ticks_out)
@@ -21,14 +22,16 @@ bool process_start_time(pid_t pid, uint64_t *ticks_out)
     }
     const char *end = strrchr(strbuf_cstr(&text), ')'); /* the command may hold any */
     struct str rest = str_from(end != NULL ? end + 1 : "");
-    struct str word = { 0 };
+    struct str words[STAT_START_TIME + 1];
     rest = str_trim(rest);
-    for (int i = 0; i <= STAT_START_TIME; i++) {
-        if (!str_split_next(&rest, ' ', &word)) {
+    for (size_t i = 0; i < ARRAY_LEN(words); i++) {
+        if (!str_split_next(&rest, ' ', &words[i])) {
             return false;
         }
     }
-    return num_parse_u64(word, ticks_out) == ERR_OK;
+    /* The first process of a container often reaps no orphans. */
+    bool is_zombie = str_eq_c(words[0], "Z") && str_eq_c(words[STAT_THREADS], "1");
+    return !is_zombie && num_parse_u64(words[STAT_START_TIME], ticks_out) == ERR_OK;
 }
 
 char *process_describe_self(void)

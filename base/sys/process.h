@@ -8,7 +8,7 @@
 #include <sys/types.h>
 
 /* When it started, in clock ticks since the machine did; false: there is no such
- * process. */
+ * process, or it has exited. */
 bool process_start_time(pid_t pid, uint64_t *ticks_out);
 
 /* "process 812 on node7", for messages; owned. */

@@ -46,8 +46,10 @@ def recovery_keeps_its_files(lab: Lab) -> None:
 
 def gc_removes_them(lab: Lab) -> None:
     run, helper = start(lab)
+    run.signal(signal.SIGSTOP)  # or it starts another helper
+    os.waitid(os.P_PID, run.popen.pid, os.WSTOPPED)
     os.kill(helper, signal.SIGKILL)
-    wait_for("the helper's exit", lambda: not os.path.exists(f"/proc/{helper}"))
+    wait_for("the helper's exit", lambda: not process_alive(helper))
     run.kill()
     lab.winnow("gc", "--dry-run")
     equal(len(copies(lab)), 1)

@@ -72,10 +72,12 @@ static void a_killed_agent_of_this_host_is_replaced_immediately(void **state)
     if (child == 0) {
         _exit(claim_take(owner, NULL) == ERR_OK ? 0 : 1);
     }
+    siginfo_t zombie;
+    assert_int_equal(waitid(P_PID, (id_t)child, &zombie, WEXITED | WNOWAIT), 0);
+    close(lock_as(dir.path, strrchr(dir.path, '/')));
     int status = -1;
     assert_int_equal(waitpid(child, &status, 0), child);
     assert_int_equal(status, 0);
-    close(lock_as(dir.path, strrchr(dir.path, '/')));
 }
 
 static void an_agent_of_another_host_counts_until_it_is_stale(void **state)
