@@ -27,6 +27,7 @@ struct listener {
     int64_t after; /* -1: not known yet: from now on */
     char *sweep;   /* NULL: all */
     size_t look;   /* its index in the current round; NO_LOOK: it came later */
+    bool is_open;  /* the response has begun */
 };
 
 /* One query of a round. */
@@ -60,13 +61,29 @@ static void listener_drop(struct events *events, size_t i)
     atomic_store(&events->listeners_len, events->listeners.len);
 }
 
+/* Clients act once they have the headers, so those wait until "from now on" is known.
+ * False: the listener has left. */
+static bool send_text(struct events *events, struct listener *listener, struct str text)
+{
+    struct http_server *server = events->http->server;
+    listener->is_open = listener->is_open
+                        || http_stream_begin(server, listener->id, "text/event-stream");
+    return http_stream_write(server, listener->id, text);
+}
+
+static bool send_comment(struct events *events, struct listener *listener)
+{
+    return send_text(events, listener, STR_LIT(":\n\n"));
+}
+
 /* Ends the streams of removed users and of revoked or expired tokens. */
 static void drop_revoked(struct events *events)
 {
     const struct policy *policy = http_thread_policy(events->http);
     for (size_t i = events->listeners.len; i > 0; i--) {
-        const struct listener *listener = &events->listeners.ptr[i - 1];
+        struct listener *listener = &events->listeners.ptr[i - 1];
         if (!policy_is_valid(policy, &listener->who, clock_wall().ms)) {
+            (void)send_text(events, listener, STR_LIT(""));
             http_stream_end(events->http->server, listener->id);
             listener_drop(events, i - 1);
         }
@@ -159,14 +176,7 @@ static bool tell(struct events *events, struct listener *listener, const json_t 
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(HTTP_STREAM_BYTES_MAX);
     strbuf_addf(&text, "id: %lld\nevent: %s\ndata: %s\n\n", (long long)id,
                 json_str(event, "kind"), data);
-    return http_stream_write(events->http->server, listener->id, strbuf_str(&text));
-}
-
-/* From now on nothing is missed. */
-static void greet(struct events *events, uint64_t id)
-{
-    IGNORE_ERR(!http_stream_write(events->http->server, id, STR_LIT(":\n\n")),
-               "a client that has left is found out later");
+    return send_text(events, listener, strbuf_str(&text));
 }
 
 /* False: the listener has left. */
@@ -177,7 +187,7 @@ tell_look(struct events *events, struct listener *listener, const struct look *l
     bool there = true;
     if (listener->after < 0) {
         listener->after = events->newest;
-        greet(events, listener->id);
+        there = send_comment(events, listener);
     }
     for (size_t i = 0; i < json_array_size(list) && there; i++) {
         const json_t *event = json_array_get(list, i);
@@ -274,8 +284,7 @@ static void on_alive(uv_timer_t *timer)
     struct events *events = timer->data;
     drop_revoked(events);
     for (size_t i = events->listeners.len; i > 0; i--) {
-        if (!http_stream_write(events->http->server, events->listeners.ptr[i - 1].id,
-                               STR_LIT(":\n\n"))) {
+        if (!send_comment(events, &events->listeners.ptr[i - 1])) {
             listener_drop(events, i - 1);
         }
     }
@@ -292,12 +301,9 @@ void events_listen(struct events *events,
                                  .after = after,
                                  .sweep = mem_strdup(sweep),
                                  .look = NO_LOOK };
-    if (!http_stream_begin(events->http->server, id, "text/event-stream")) {
+    if (after >= 0 && !send_comment(events, &listener)) {
         mem_free(listener.sweep);
         return;
-    }
-    if (after >= 0) { /* else once it is known what "from now on" is */
-        greet(events, id);
     }
     vec_push(&events->listeners, listener);
     atomic_store(&events->listeners_len, events->listeners.len);

@@ -65,7 +65,7 @@ def streams_and_files(lab):
     equal(request(authority, file, Range="bytes=5000000-5000009").read(), data[5000000:5000010])
     events = request(authority, f"{url}/api/winnow/v1/events")
     lab.winnow("submit", lab.write("s.yaml", grid("streamed", 1, 1)))
-    assert any(line.startswith(b"data:") for line in events)
+    assert any(events.readline().startswith(b"data:") for _ in range(10))
 
 
 def renewal(lab):
