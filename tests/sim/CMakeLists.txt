@@ -30,10 +30,11 @@ add_test(NAME sim_checkpoint_after_repeats COMMAND winnow-sim --seed 6782)
 add_test(NAME sim_made_up_end COMMAND winnow-sim --seed 8365 --jobs)
 add_test(NAME sim_stalled_hello COMMAND winnow-sim --seed 9408)
 add_test(NAME sim_collected_prefetch COMMAND winnow-sim --seed 10112 --commands)
+add_test(NAME sim_retried_repeat COMMAND winnow-sim --seed 5019)
 set(regressions sim_collected_end sim_signalled_exit sim_collected_start sim_missing_step
   sim_moved_repeat sim_move_beyond_budget sim_front_after_retry sim_patience_after_promotion
   sim_checkpoint_came_back sim_checkpoint_after_repeats sim_made_up_end sim_stalled_hello
-  sim_collected_prefetch)
+  sim_collected_prefetch sim_retried_repeat)
 set_tests_properties(sim sim_same ${regressions} PROPERTIES
   TIMEOUT 180 LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
 label_tests(both_builds sim)

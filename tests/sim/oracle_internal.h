@@ -97,7 +97,7 @@ struct o_sweep {
     struct map_str rungs;       /* reached: revision, rung and trial in words */
     uint32_t counts[TRIAL_STATE_NR];
     uint64_t resumed_at;    /* number of the committed record */
-    bool is_reranked;       /* the user retried a repeat of a finished trial */
+    uint32_t revalued;      /* times that a finished trial has got another value */
     bool is_confirmed;      /* its ranking follows the repeats of `winnow confirm` */
     bool must_pause;        /* a trial failed because it could not be prepared */
     bool must_fail;         /* a rule of `on_log` said so */

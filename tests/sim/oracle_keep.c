@@ -88,8 +88,11 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
     bool goes_on = sweep->spec->run.checkpoint != CHECKPOINT_NONE;
     bool judged_anew = sweep->specs.len > 1 && sweep->spec->constraints_len > 0;
     bool front = sweep->spec->more_len > 0;
-    if (sweep->is_confirmed || sweep->is_reranked) {
-        return; /* later runs change the ranking, but delete no files */
+    /* Deleted files cannot follow a trial that a retried repeat moves past another. */
+    uint32_t misplaced = 0;
+    uint32_t moves = sweep->revalued * (front ? rule->keep_len : 1);
+    if (sweep->is_confirmed) {
+        return; /* confirming changes the ranking, but deletes no files */
     }
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
@@ -98,12 +101,12 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
             continue;
         }
         kept++;
-        SIM_CHECK(sim,
-                  judged_anew || (front && goes_on)
-                      || count_better(sweep, trial) < rule->keep_len,
+        misplaced += count_better(sweep, trial) >= rule->keep_len;
+        SIM_CHECK(sim, judged_anew || (front && goes_on) || misplaced <= moves,
                   "artifacts: trial %zu has its files and is not among the best", i);
     }
-    SIM_CHECK(sim, kept == most || ((goes_on || judged_anew || front) && kept < most),
+    SIM_CHECK(sim,
+              kept <= most + moves && (kept >= most || goes_on || judged_anew || front),
               "artifacts: %u trials have their files, not %u", kept, most);
     SIM_CHECK(sim, kept > 0 || most == 0 || goes_on || judged_anew,
               "artifacts: none of %u good trials has its files", most);

@@ -230,10 +230,6 @@ static void trial_again(struct sim *sim, const struct record *record)
     sweep->counts[trial->state] += one;
     trial->awaits = trial->state == TRIAL_RUNNING;
     trial->again = record->as.trial_state.by_user;
-    sweep->is_reranked |=
-        trial->again
-        && sweep->trials.ptr[run_of_number(record->key.trial).trial].state
-               == TRIAL_FINISHED;
     trial->failed_at = trial->again ? 0 : trial->failed_at;
     if (sweep->most > 0 && begun(sweep) > sweep->most) {
         sweep->most = begun(sweep);
@@ -246,6 +242,7 @@ static void on_trial_state(struct sim *sim, const struct record *record)
     if (to->runs.len > 0) {
         oracle_runs_over(sim, record);
         if (oracle_trial(sim, record->key)->state == TRIAL_FINISHED) {
+            oracle_sweep(sim, record->key)->revalued++;
             return; /* they confirm it */
         }
     }
