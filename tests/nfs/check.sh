@@ -100,9 +100,25 @@ check_dead_holder() {
     expect_results
 }
 
+# Needs Optuna in the clients' python3.
+check_dead_script() {
+    local run="$winnow optuna --http none --slots 1 python3 tune.py"
+    write tune.py 'import optuna, os' 'study = optuna.create_study()' \
+        'study.optimize(lambda trial: trial.suggest_float("x", 0, 1), n_trials=1)' \
+        'os.system("[ -e ../hangs ] || { touch ../hangs; sleep 600; }")'
+    trap '$HEAL_A; stop KILL run || true' EXIT
+    start run "$run"
+    await 'test -e ../hangs'
+    sleep 16
+    b "$run 2>&1" | grep 'already running'
+    $CUT_A
+    sleep 16
+    b "timeout -k 5 240 $run"
+}
+
 status=0
 for dir in "$@"; do
-    for check in ${CHECKS:-write_error stale_step kill dead_holder}; do
+    for check in ${CHECKS:-write_error stale_step kill dead_holder dead_script}; do
         work=$($ON_B "mktemp -d '$dir/winnow-check.XXXXXX'")/project || exit 2
         $ON_B "mkdir '$work'" || exit 2
         SECONDS=0

@@ -22,6 +22,7 @@ from collections.abc import Iterator
 from typing import IO, Any
 
 from winnow._inspection import module_files
+from winnow.optuna_runner import lock
 from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
@@ -72,7 +73,7 @@ class Run:
         self._parent = os.path.join(
             home, "optuna", f"{self.stem}-{hashlib.sha256(key.encode()).hexdigest()[:16]}")
         self._path = os.path.join(self._parent, "run.json")
-        self._lock: IO[bytes] | None = None
+        self._lock: IO[str] | None = None
         self.record: dict[str, Any] = {}
         if os.path.exists(self._path):
             self._acquire()
@@ -82,16 +83,10 @@ class Run:
     def _acquire(self) -> None:
         os.makedirs(self._home, mode=0o700, exist_ok=True)
         os.makedirs(self._parent, mode=0o700, exist_ok=True)
-        self._lock = open(os.path.join(self._parent, "lock"), "wb")
-        try:
-            # Unlike flock, this lock is not inherited by processes that the script forks.
-            fcntl.lockf(self._lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except (BlockingIOError, PermissionError):
+        self._lock = lock.acquire(os.path.join(self._parent, "lock"))
+        if self._lock is None:
             raise Refused("this script is already running with the same arguments in "
-                          f"'{self._home}'; one process uses all slots. If its machine "
-                          f"has crashed, remove '{self._lock.name}'") from None
-        except OSError:
-            pass  # Some cluster file systems have no locks; the home has its own.
+                          f"'{self._home}'; one process uses all slots")
 
     def begin(self, script: str, source: bytes) -> None:
         self.record = {"id": os.urandom(3).hex(), "secret": os.urandom(32).hex(),
