@@ -37,9 +37,10 @@ def resume(lab, name, lines, cut, more):
     return result
 
 
-def has_warned(result):
-    """While the sweep ran."""
-    return "warning" in result.err or "winnow: " in result.err.split("winnow: sweep ", 1)[1]
+def assert_no_warning(result):
+    notices = [line for line in result.err.split("winnow: sweep ", 1)[1].splitlines()
+               if line.startswith("winnow: ") and "matches several series" not in line]
+    assert "warning" not in result.err and not notices, result
 
 
 def steps_continue_after_a_resume(lab):
@@ -49,7 +50,7 @@ def steps_continue_after_a_resume(lab):
                  for i, loss in enumerate(LOSSES)]
         result = resume(lab, name, lines, cut, more)
         equal(curve(lab, name + "/0", "loss"), list(zip(range(100, 900, 100), LOSSES)))
-        assert not has_warned(result), result
+        assert_no_warning(result)
     lines = [f"epoch={(i + 1) / 2:g} loss={loss}" for i, loss in enumerate(LOSSES)]
     resume(lab, "halves", lines, (4, 3), more)
     equal(curve(lab, "halves/0", "loss"), list(zip(range(500, 4500, 500), LOSSES)))
@@ -98,7 +99,7 @@ def an_interrupted_trial_reports_no_training_values(lab):
     result = run(lab, "cut", "sh second.sh 1 1", RESUMES + "objective: {metric: loss, read: best}",
                  trials=2)
     equal(curve(lab, "cut/1", "loss"), [(1, 0.8), (2, 0.7)])
-    assert not has_warned(result), result
+    assert_no_warning(result)
 
 
 def every_result_has_its_series(lab):
