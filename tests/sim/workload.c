@@ -530,9 +530,10 @@ bool workload_find(const struct sim *sim, size_t index, struct sweep_summary *su
 static bool needs_agents(struct sim *sim, const struct sweep_summary *summary)
 {
     /* A trial that awaits its further runs counts as running. */
+    const struct sweep *sweep = engine_sweep(coord_engine(sim->coord), summary->sweep);
+    bool has_queue = summary->counts[TRIAL_QUEUED] + sweep->queue.len > 0;
     bool stands =
-        engine_sweep(coord_engine(sim->coord), summary->sweep)->live == 0
-        && (summary->counts[TRIAL_QUEUED] > 0 || sim->plan.jobs || sim->plan.commands);
+        sweep->live == 0 && (has_queue || sim->plan.jobs || sim->plan.commands);
     return summary->state == SWEEP_RUNNING && oracle_excludes(sim, summary->sweep)
            && (stands || summary->counts[TRIAL_FAILED] > FAILED_MANY);
 }
