@@ -5,12 +5,14 @@ from __future__ import annotations
 
 import ast
 import functools
+import importlib.util
 import itertools
 import json
 import os
 import re
 import shlex
 import shutil
+import sys
 import tokenize
 from pathlib import Path
 from typing import Any, Iterator
@@ -123,6 +125,21 @@ def write_tree(source: Path, target: Path, files: dict[Path, bytes],
     return linked
 
 
+def import_roots(root: Path) -> list[Path]:
+    """The project's directories that PYTHONPATH or an editable installation makes importable."""
+    places = list(map(Path, sys.path))
+    for file in [*root.glob("*/__init__.py"), *root.glob("*/*/__init__.py")]:
+        if file.parent.name.isidentifier() and (spec := importlib.util.find_spec(file.parent.name)):
+            places += [Path(path).parent for path in spec.submodule_search_locations or ()]
+    return [place.relative_to(root) for place in dict.fromkeys(map(Path.resolve, places))
+            if root in (place, *place.parents) and not re.search(r"/lib(64)?/python3", str(place))]
+
+
+def python_path(directories: list[Path]) -> str:
+    paths = shlex.quote(":".join(map(str, directories)))
+    return f'PYTHONPATH={paths}"${{PYTHONPATH:+:$PYTHONPATH}}"'
+
+
 def copy_project(command: str, target: Path, root: Path, config: str) -> dict[str, Any]:
     """Leaves the place of `config` free for the caller."""
     if config.startswith(("/", "../")) or not (root / config).is_file():
@@ -130,6 +147,8 @@ def copy_project(command: str, target: Path, root: Path, config: str) -> dict[st
     target.parent.mkdir(parents=True, exist_ok=True)
     linked = write_tree(root, target, {root / config: b""}, {})
     (target / config).unlink()
+    if roots := import_roots(root):  # the original's modules would read the original's config
+        command = f"export {python_path([target / place for place in roots])} && {command}"
     return {"path": str(target), "command": f"(cd {shlex.quote(str(target))} && {command})",
             "config": str(target / config), "linked": ", ".join(linked)}
 
@@ -171,7 +190,7 @@ def copy(command: str, target: Path, start: float) -> dict[str, Any]:
     else:
         words[at] = os.path.relpath(new)
     if root == script and len(files) > 1 and target.parent != script.parent:
-        head += f"PYTHONPATH={shlex.quote(str(script.parent))}${{PYTHONPATH:+:$PYTHONPATH}} "
+        head += python_path([script.parent]) + " "
     words = words if at else ["python3", *words]
     if where != Path.cwd():
         program = os.path.abspath(words[0]) if "/" in words[0] else words[0]

@@ -85,6 +85,17 @@ def config_at_fixed_path(lab) -> None:
     lab.fails("best", "--source", ".", status=1, says="already exists")
 
 
+def config_beside_an_installed_module(lab) -> None:
+    lab.write("src/net/c.json", '{"lr": 1.0, "text": ""}')
+    lab.write("src/net/__init__.py", "import json\nC = json.load(open(__path__[0] + '/c.json'))")
+    lab.write("t.py", "import net\nprint('{text}\\nloss={lr}'.format(**net.C))")
+    lab.env["PYTHONPATH"] = lab.path("src")
+    sweep(lab, PYTHON + " t.py", "config: src/net/c.json")
+    command = lab.winnow("best", "--source", "tuned").out
+    printed = subprocess.check_output(command, shell=True, cwd=lab.path(), env=lab.env, text=True)
+    equal(printed, lab.winnow("logs", lab.json("best")["run_id"]).out)
+
+
 def matrix(lab) -> None:
     sweep(lab, "echo loss={lr} size={size}", "matrix: {size: [1, 2]}")
     printed = subprocess.check_output(lab.winnow("best", "s", "--command").out, shell=True,
@@ -140,4 +151,4 @@ def notebook(lab) -> None:
 
 
 main(arguments_and_variables, config_file, config_at_fixed_path, matrix, ask_tell,
-     script, modules, notebook)
+     config_beside_an_installed_module, script, modules, notebook)
