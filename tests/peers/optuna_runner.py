@@ -485,7 +485,7 @@ def refusals(lab):
     run(lab, sampler, "--set", "search.sampler=qmc")
     run(lab, pruner, "--set", "stop.pruner=asha")
     result = run(lab, """
-        os.mkdir("once")
+        open("once", "x")
         optuna.create_study().optimize(lambda trial: 0, n_trials=9, catch=Exception)
     """, status=1)
     assert "FileExistsError" in result.err and "must be repeatable" in result.err, result

@@ -260,6 +260,7 @@ class OptimizeCall:
             "host": os.uname().nodename, "first_number": len(trials),
             "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
             "cells": cells, "mlflow": self._mlflow_snapshot(),
+            "directories": set(filter(os.path.isdir, list(driver.open_files.directories))),
         }
 
     def _create_sweep(self) -> None:

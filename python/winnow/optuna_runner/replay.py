@@ -30,6 +30,7 @@ class Replay:
         self.files = files
         self.job = read_pickle(files.path("job"))
         self._script_files = installed_files()
+        self._script_files.directories = self.job.get("directories", set())
         self._mlflow = RunReplay(self.job.get("mlflow", {}))
         self._next_event = 0
         self._next_call = 0

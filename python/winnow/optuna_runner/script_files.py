@@ -50,14 +50,20 @@ def _is_log(file: Any) -> bool:
 
 
 class OpenFiles:
-    """The files that the script has open for writing."""
+    """The files that the script has open for writing, and the directories that it has made."""
 
     def __init__(self) -> None:
         self._files: weakref.WeakSet[Any] = weakref.WeakSet()
+        self.directories: set[str] = set()  # Made by the driver.
 
     def install(self) -> None:
         _replace(builtins, "open", self._open)
         _replace(io, "open", self._open)
+        _replace(os, "mkdir", self._mkdir)
+
+    def _mkdir(self, original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
+        original(path, *args, **kwargs)
+        self.directories.add(_real_path(path))
 
     def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         opened = original(file, mode, *args, **kwargs)
@@ -119,7 +125,7 @@ class ProtectedFiles(OpenFiles):
         for module, name in (os, "remove"), (os, "unlink"), (os, "rmdir"), (shutil, "rmtree"):
             _replace(module, name, self._delete)
         for name, function in (("rename", self._rename), ("replace", self._rename),
-                               ("mkdir", self._mkdir), ("open", self._open_descriptor),
+                               ("open", self._open_descriptor),
                                ("symlink", self._link), ("link", self._link)):
             _replace(os, name, function)
         after_import("torch", self._patch_torch)
@@ -203,7 +209,11 @@ class ProtectedFiles(OpenFiles):
                 self._created.add(path)
 
     def _mkdir(self, original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
-        self._create(original, self._path(path, kwargs), path, *args, **kwargs)
+        real = self._path(path, kwargs)
+        if real in self.directories and os.path.isdir(path):
+            self.directories -= {real}  # A second call fails, as it did in the driver.
+        else:
+            self._create(original, real, path, *args, **kwargs)
 
     def _link(self, original: Any, src: Any, dst: Any, *args: Any, **kwargs: Any) -> None:
         self._create(original, self._path(dst, kwargs), src, dst, *args, **kwargs)

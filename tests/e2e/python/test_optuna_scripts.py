@@ -17,8 +17,9 @@ optuna.create_study().optimize(objective, n_trials=4)
 # As SciPy, NumPy and rich do while they are imported.
 LIBRARY = "import numpy.random\nnumpy.random.default_rng()\nfrom builtins import open\n"
 RICH = "import random\nrandom.getrandbits(24)\n"
-PRELOADS = """import numpy.random, optuna, lib, random, rich.style
+PRELOADS = """import numpy.random, optuna, lib, os, random, rich.style
 drawn = [numpy.random.default_rng().random(), numpy.random.rand(), random.random()]
+os.makedirs("runs/first")
 with lib.open("started", "a") as file:
     file.write("once\\n")
 def objective(trial):
@@ -26,6 +27,7 @@ def objective(trial):
     return trial.suggest_float("x", 0, 1) + numpy.random.rand()
 study = optuna.create_study()
 study.optimize(objective, n_trials=3)
+os.rmdir("runs/first")
 assert all(trial.user_attrs["drawn"] == drawn for trial in study.trials)
 assert len({trial.value - trial.params["x"] for trial in study.trials}) == 3
 """
