@@ -324,8 +324,7 @@ struct rec_prior {
 
 /* An agent came back with an attempt of it. */
 struct rec_adopted {
-    bool began; /* it had been given out to wait there, and runs in the place of one
-                   that others have been given meanwhile */
+    bool began; /* it was prefetched, and has a slot of its own from now on */
 };
 
 /* How an agent is used from now on. */

@@ -66,9 +66,10 @@ static void agent_stop_expecting(struct engine *engine, struct agent *agent)
     }
 }
 
+/* A prefetched attempt gets a slot of its own: at any moment it may start in the place
+ * of one that was given up, whose end frees none. */
 static void adopt(struct engine *engine,
                   struct attempt *attempt,
-                  bool began,
                   const char *cause,
                   struct effects *effects)
 {
@@ -76,7 +77,7 @@ static void adopt(struct engine *engine,
                              .key = attempt_key_of(attempt),
                              .run_key = attempt->trial->run_key,
                              .cause = cause,
-                             .as.adopted.began = began };
+                             .as.adopted.began = attempt->prefetch };
     engine_emit(engine, effects, &record);
 }
 
@@ -120,10 +121,7 @@ static bool admit_collected(struct engine *engine,
         return false;
     }
     if (attempt->suspect) {
-        /* The attempt whose slot a prefetched one took may have been collected already.
-         */
-        adopt(engine, attempt, attempt->started || report->has_started,
-              "its results were collected", effects);
+        adopt(engine, attempt, "its results were collected", effects);
     }
     agent_touch(engine, attempt->agent);
     return true;
@@ -455,33 +453,8 @@ static struct attempt *held_live(const struct engine *engine,
                : NULL;
 }
 
-/* Whether an attempt that waited at the agent runs there now, and not in the place of
- * one whose end is still to come: that end makes room for it in the books. */
-static bool began(const struct engine *engine,
-                  const struct agent *agent,
-                  const struct msg_hello *hello,
-                  const struct attempt *attempt)
-{
-    size_t ends = 0; /* to come */
-    size_t begun = 0;
-    for (size_t i = 0; i < hello->held_len; i++) {
-        const struct held_attempt *held = &hello->held[i];
-        const struct attempt *live = held_live(engine, agent, held);
-        if (live == NULL || live->trial->sweep != attempt->trial->sweep) {
-            continue;
-        }
-        ends += !live->prefetch && held->ended ? 1u : 0u;
-        begun += live->prefetch && held->started ? 1u : 0u;
-        if (live == attempt) {
-            return held->started && begun > ends;
-        }
-    }
-    return false;
-}
-
 static struct verdict judge(struct engine *engine,
                             const struct agent *agent,
-                            const struct msg_hello *hello,
                             const struct held_attempt *held,
                             struct effects *effects)
 {
@@ -497,8 +470,7 @@ static struct verdict judge(struct engine *engine,
         return verdict;
     }
     if (live->suspect) {
-        adopt(engine, live, live->prefetch && began(engine, agent, hello, live),
-              "its agent came back", effects);
+        adopt(engine, live, "its agent came back", effects);
     }
     verdict.verdict = VERDICT_KEEP;
     verdict.acked_seq = live->seq;
@@ -637,7 +609,7 @@ void engine_on_hello(struct engine *engine,
 
     struct verdict *verdicts = mem_alloc_array(hello->held_len, sizeof *verdicts);
     for (size_t i = 0; i < hello->held_len; i++) {
-        verdicts[i] = judge(engine, agent, hello, &hello->held[i], effects);
+        verdicts[i] = judge(engine, agent, &hello->held[i], effects);
     }
     struct message welcome = {
         .kind = TO_AGENT_WELCOME,
