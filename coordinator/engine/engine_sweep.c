@@ -462,7 +462,7 @@ void engine_check_failures(struct engine *engine,
     uint32_t moving = sweep->moves_waiting < failed ? sweep->moves_waiting : failed;
     sweep->is_pause_deferred =
         sweep->state == SWEEP_RUNNING && fails_too_often(sweep, failed, ended);
-    if (!sweep->is_pause_deferred
+    if (!sweep->is_pause_deferred || sweep->is_unheld || sweep->is_draining
         || !fails_too_often(sweep, failed - moving, ended - moving)
         || (ended - moving < FAILURES_SHARE_FROM + sweep->occupying
             && sweep_runs_first_trials(engine, sweep))) {

@@ -30,16 +30,38 @@ static size_t failures_in_a_row(const struct compute_node *node)
     return count;
 }
 
-/* Bad points fail long before good ones finish, so each running trial offsets one. */
+struct node_activity {
+    bool is_proven; /* a trial has succeeded at one of its agents */
+    size_t running;
+    size_t replacements; /* those of them that took the slot of a failed trial */
+};
+
+static struct node_activity activity_of(const struct compute_node *node)
+{
+    struct node_activity activity = { .is_proven = false };
+    for (size_t i = 0; i < node->agents.len; i++) {
+        const struct agent *agent = node->agents.ptr[i];
+        activity.is_proven |= agent->proven;
+        activity.running += agent->used_slots;
+        LIST_FOREACH (link, &agent->attempts) {
+            const struct attempt *attempt =
+                container_of(link, struct attempt, agent_node);
+            activity.replacements +=
+                attempt->follows_failure && !attempt->prefetch && !attempt->suspect;
+        }
+    }
+    return activity;
+}
+
+/* Bad points fail long before good ones finish, so each running trial offsets one. On a
+ * new node only its first trials do, or the sweep would pause before it is suspected.
+ */
 bool node_fails_often(const struct compute_node *node)
 {
-    size_t running = 0;
-    bool proven = false;
-    for (size_t i = 0; i < node->agents.len; i++) {
-        running += node->agents.ptr[i]->used_slots;
-        proven = proven || node->agents.ptr[i]->proven;
-    }
-    size_t limit = running + (proven ? SUSPECT_FAILURES : SUSPECT_FIRST_FAILURES);
+    struct node_activity now = activity_of(node);
+    size_t limit = now.is_proven
+                       ? SUSPECT_FAILURES + now.running
+                       : SUSPECT_FIRST_FAILURES + now.running - now.replacements;
     return failures_in_a_row(node) >= min_u64(limit, NODE_FAILURES_MAX);
 }
 
@@ -88,7 +110,8 @@ static bool job_is_expected(const struct engine *engine,
         if (pool->stopped != NULL || !engine_pool_serves(engine, pool, sweep->key)) {
             continue;
         }
-        if (node->avoided_from == engine->pools.next_job && pool_is_making_room(pool)) {
+        if (node->avoided_from == engine->pools.next_job
+            && (pool_is_making_room(pool) || activity_of(node).running > 0)) {
             node->submit_by = mono_add_ms(engine->now, SUBMIT_WAIT_MS);
         }
         if (pool_has_pending_job(pool)
@@ -130,8 +153,8 @@ static bool moves_at_once(const struct node_failure *failure)
                || failure->trial->of != NULL);
 }
 
-/* A small sweep has failed completely before the node could fail often. */
-static bool has_failed_whole_sweep(const struct engine *engine,
+/* A small sweep has run out of trials before a new node could fail often. */
+static bool has_failed_last_trials(const struct engine *engine,
                                    const struct compute_node *node)
 {
     if (node->failures.len == 0) {
@@ -139,9 +162,10 @@ static bool has_failed_whole_sweep(const struct engine *engine,
     }
     const struct node_failure *last = &node->failures.ptr[node->failures.len - 1];
     const struct sweep *sweep = last->trial->sweep;
-    return !last->agent->proven && !last->is_before_success && moves_at_once(last)
-           && !has_results(sweep) && sweep->counts[TRIAL_QUEUED] + sweep->live == 0
-           && sweep_wants(engine, sweep) == 0;
+    struct node_activity now = activity_of(node);
+    bool is_new = !now.is_proven || (!last->agent->proven && !has_results(sweep));
+    return is_new && !last->is_before_success && now.running == 0
+           && sweep->counts[TRIAL_QUEUED] == 0 && sweep_wants(engine, sweep) == 0;
 }
 
 void failure_set_wait(struct engine *engine,
@@ -191,7 +215,7 @@ static bool review_failures(struct engine *engine, struct compute_node *node, bo
 void node_review(struct engine *engine, struct compute_node *node)
 {
     bool fails_often = node->is_faulty || node_fails_often(node)
-                       || has_failed_whole_sweep(engine, node);
+                       || has_failed_last_trials(engine, node);
     if (!fails_often) {
         node->avoided_from = 0;
         node->is_unavoidable = node->is_unavoidable && node->failures.len > 0;
@@ -221,6 +245,7 @@ void node_move_trials(struct engine *engine,
             || !trial_is_in_budget(trial)) {
             continue;
         }
+        engine_refresh_dirty(engine); /* for the slots that its user has */
         struct agent *agent = find_target(engine, trial).free;
         if (agent == NULL) {
             full = trial->sweep;
@@ -250,11 +275,15 @@ const struct compute_node *sweep_only_node(const struct engine *engine,
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep)
 {
     size_t agents = 0;
+    bool has_pool = false;
     bool found = false;
     for (size_t i = 0; i < engine->leases.len; i++) {
         const struct agent *agent =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        agents += agent->only_sweep == 0 && agent_is_eligible(agent, sweep) ? 1 : 0;
+        if (agent->only_sweep == 0 && agent_is_eligible(agent, sweep)) {
+            agents++;
+            has_pool |= agent->job != 0;
+        }
         LIST_FOREACH (link, &agent->attempts) {
             const struct attempt *attempt =
                 container_of(link, struct attempt, agent_node);
@@ -263,7 +292,7 @@ bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sw
                         && !attempt->follows_failure);
         }
     }
-    return found && agents > 1;
+    return found && (agents > 1 || has_pool);
 }
 
 bool may_be_the_nodes_fault(const struct engine *engine, const struct trial *trial)

@@ -137,6 +137,10 @@ void node_add_agent(struct engine *engine,
     agent_set_quarantined(engine, agent, false, NULL, engine->wall);
     const struct pool_job *job = pools_job(&engine->pools, started->pool_job, &pool);
     if (job != NULL) {
+        if (node->pool != 0 && node->pool != pool->key) { /* it knew nothing to avoid */
+            node->avoided_from = 0;
+            node->is_unavoidable = false;
+        }
         node->pool = job->size.nodes > 1 ? 0 : pool->key;
         node->is_unavoidable |=
             node->avoided_from > 0 && job->number >= node->avoided_from;

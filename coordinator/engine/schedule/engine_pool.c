@@ -229,7 +229,9 @@ exclude_nodes(const struct engine *engine, struct pool *pool, struct effects *ef
             continue;
         }
         const struct compute_node *working = node->succeeded_on;
-        if (node->is_faulty && working->pool == pool->key
+        /* A node whose agents have all moved on gets no quarantine. */
+        bool is_faulty = node->is_faulty || (working != NULL && node_fails_often(node));
+        if (is_faulty && working->pool == pool->key
             && !pool_excludes(pool, working->name)) {
             vec_push(&pool->excluded, mem_strdup(node->name));
             engine_warn(
