@@ -246,7 +246,8 @@ enum err_code pools_apply(struct pools *pools,
 static bool is_unsure(const struct pool_job *job, struct mono now)
 {
     return job->state == JOB_ASKED
-           && (job->refused || mono_diff_ms(now, job->since) > POOL_UNSURE_MS);
+           && ((job->refused && job->is_found_absent)
+               || mono_diff_ms(now, job->since) > POOL_UNSURE_MS);
 }
 
 /* An agent that has not started yet may be delayed by slow `before` lines. */

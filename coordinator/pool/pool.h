@@ -61,6 +61,8 @@ struct pool_job {
     enum job_state state;
     bool spoke;
     bool refused; /* `ask` failed, which is recorded as JOB_ASKED with a cause */
+    /* By this coordinator. An earlier one may have seen the job just before a crash. */
+    bool is_found_absent;
     struct job_size size;
     char *id; /* NULL: not known */
     /* not recorded: */

@@ -149,6 +149,7 @@ static void
 job_missed(struct pool *pool, struct pool_job *job, struct mono now, pool_changes *out)
 {
     job->missed++;
+    job->is_found_absent |= job->missed >= MISSED_MAX;
     if (job->connected) {
         return; /* the batch system lags behind its agent */
     }
@@ -263,6 +264,7 @@ static void on_ask_response(struct pool *pool,
     }
     mem_free(pool->last_words);
     pool->last_words = mem_strdup(answer->text);
+    job->is_found_absent = true;
     change(pool, job, JOB_ASKED, NULL, mem_strdup(answer->text), out);
 }
 
