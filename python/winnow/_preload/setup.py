@@ -34,7 +34,7 @@ class Setup:
         self.generators = Generators()
         self.output: list[tuple[int, bytes]] = []
         self.inherited = open_files()
-        self.positions: dict[int, int] = {}  # of the files that are open for reading
+        self.positions: dict[tuple[str, str], int] = {}  # of the files that are open for reading
         self.recorder = Recorder(plan, request)
         self.recorder.install()
 
@@ -76,7 +76,7 @@ class Setup:
             if not os.path.isfile(path) or mode not in (os.O_RDONLY, os.O_WRONLY | os.O_APPEND):
                 return f"keeps '{path}' open"
             if mode == os.O_RDONLY:
-                self.positions[descriptor] = os.lseek(descriptor, 0, os.SEEK_CUR)
+                self.positions[number, path] = os.lseek(descriptor, 0, os.SEEK_CUR)
         if has_children():
             return "starts a process"
         with open("/proc/self/maps", "rb") as maps:
@@ -116,7 +116,8 @@ class Setup:
     def enter(self, request: Request) -> None:
         """Gives a forked trial its own random numbers, file positions and copy of the output."""
         self.generators.reseed()
-        for descriptor, position in self.positions.items():
+        for file in open_files() & self.positions.keys():  # Matplotlib closes its fonts at a fork
+            descriptor, position = int(file[0]), self.positions[file]
             own = os.open(f"/proc/self/fd/{descriptor}", os.O_RDONLY)
             os.lseek(own, position, os.SEEK_SET)
             os.dup2(own, descriptor, os.get_inheritable(descriptor))
