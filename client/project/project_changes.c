@@ -235,6 +235,34 @@ compare_words(struct stored *stored, const struct version *version, const char *
     }
 }
 
+/* `winnow optuna` notes the hashes of its script's modules in the directory that ends
+ * its command. Trials run a stored copy of the script itself. */
+static void
+compare_modules(struct stored *stored, const struct version *version, const char *dir)
+{
+    AUTO_FREE char *list = fsx_path_join(dir, "modules.json");
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    AUTO_JSON json_t *modules = NULL;
+    const char *name = NULL;
+    const json_t *known = NULL;
+    if (fsx_read_file(list, &text, NULL) != ERR_OK
+        || json_parse(text.ptr, text.len, &modules, NULL) != ERR_OK) {
+        return;
+    }
+    json_object_foreach(modules, name, known)
+    {
+        AUTO_FREE char *path = fsx_path_join(version->root, name);
+        struct blob_hash then;
+        struct blob_hash now;
+        uint64_t size = 0;
+        if (blob_hash_parse(str_from(json_string_value(known)), &then)
+            && blob_of_file(path, &now, &size, NULL) == ERR_OK
+            && !blob_hash_eq(&then, &now)) {
+            add_change(stored, version, name);
+        }
+    }
+}
+
 static void compare(struct stored *stored, const struct version *version)
 {
     CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
@@ -257,7 +285,12 @@ static void compare(struct stored *stored, const struct version *version)
     } else if (command != NULL) {
         compare_words(stored, version, text_or(command->text, ""));
         for (size_t i = 0; command->kind == YAML_SEQ && i < command->len; i++) {
-            compare_words(stored, version, text_or(command->items[i]->text, ""));
+            const char *word = text_or(command->items[i]->text, "");
+            compare_words(stored, version, word);
+            if (strcmp(word, OPTUNA_RUNNER) == 0) {
+                compare_modules(stored, version,
+                                text_or(command->items[command->len - 1]->text, ""));
+            }
         }
     }
 }

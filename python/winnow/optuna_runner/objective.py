@@ -18,6 +18,7 @@ import optuna
 from optuna.samplers._base import _process_constraints_after_trial
 from optuna.trial import TrialState
 
+from winnow import _fork
 from winnow._names import builtin_value, choice_key, escape_name
 from winnow._optuna_import import parameter_spec
 from winnow._program import WinnowError
@@ -189,6 +190,7 @@ def _changed_attrs(study: Any, before: dict[str, Any], codec: Codec) -> dict[str
 
 def _clean_up(script_files: ProtectedFiles) -> None:
     """Does for the objective what the interpreter's exit would do."""
+    _fork.before_exit()
     atexit._run_exitfuncs()
     logging.shutdown()
     script_files.flush()

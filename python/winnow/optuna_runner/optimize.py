@@ -39,8 +39,8 @@ _logger = optuna.logging.get_logger("optuna.study._optimize")
 
 _WARNINGS = {
     "inputs": "the value of {} differs between the script and trial {}. Code before optimize runs "
-              "again in each trial, without callbacks, and must give the same values: seed it, "
-              "or load them from a file that does not change",
+              "again for trials, without callbacks, and must give the same values: seed it, and "
+              "pass what varies, such as a timestamp, as an argument of the script",
     "writes": "the objective writes to {}, which the script opened before optimize, so trial {} "
               "has only a private copy. Open the file in the objective",
     "callbacks": "a callback changed {} after trial {}, but trials run in their own processes, so "
@@ -50,7 +50,8 @@ _WARNINGS = {
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in its own process, so the script and "
-               "other trials do not see that. Use trial.set_user_attr for results",
+               "other trials do not see that. Use trial.set_user_attr for results, and save "
+               "models under trial.number instead of keeping the best so far",
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
               "same time may get each other's results. Put trial.number in the name, or use "
               "--slots 1",
@@ -283,6 +284,9 @@ class OptimizeCall:
         os.makedirs(files.directory, mode=0o700, exist_ok=True)
         sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
         write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))
+        modules = {os.path.relpath(path, self._options.directory): digest
+                   for path, digest in job["files"].items()}
+        write_file(files.path("modules.json"), json.dumps(modules).encode())  # project_changes.c
         write_file(files.path("sweep.yaml"), sweep_file.as_yaml(document))
         self._record["sweeps"].append(name)
         self._run.save()

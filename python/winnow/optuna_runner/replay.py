@@ -148,7 +148,7 @@ class Replay:
         from winnow.optuna_runner.study_writer import blank_trial
         if self._script_files.kept:
             reason += f", where '{min(self._script_files.kept)}' is not deleted again"
-        error = WinnowError(f"{reason}. Code before optimize runs again in each trial, and must "
+        error = WinnowError(f"{reason}. Code before optimize runs again for trials, and must "
                             "be repeatable")
         print(f"{details}winnow: {error}", file=sys.stderr)
         codec = Codec()

@@ -4,8 +4,8 @@
     HOME/optuna/KEY/          one script with its arguments and working directory
         run.json              the unfinished run, if there is one
         RUN/HASH              the trials of a study at some moment
-        RUN/SWEEP/            job, sweep.yaml, history.json, results, the study's latest attributes,
-                              and marker files
+        RUN/SWEEP/            job, sweep.yaml, history.json, modules.json, results, the study's
+                              latest attributes, and marker files
 """
 from __future__ import annotations
 

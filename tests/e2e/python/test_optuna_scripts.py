@@ -37,6 +37,7 @@ os.system("echo >> runs")
 print("loading", *tqdm.tqdm([1]))
 table = open("table", "rb", buffering=0)
 table.read(1)
+os.register_at_fork(after_in_child=open("table").close)
 seen, unseeded, seeded = [], random.Random(), copy.copy(random.Random(1))
 os.chdir("site-packages")
 os.environ["PWD"] = "mine"
@@ -84,6 +85,18 @@ def setup_runs_once(lab):
         assert log.count("loading 1") == 1 and f"by the trial: {number == 0}" in log, log
 
 
+def repeats_need_the_same_modules(lab):
+    lab.write("cfg.py", "K = 1")
+    lab.winnow("optuna", "--http", "none", PYTHON, lab.write("tune.py", (
+        "import cfg, optuna\noptuna.create_study().optimize("
+        "lambda trial: cfg.K + trial.suggest_int('x', 0, 9) * 0, n_trials=1)")))
+    confirm = ("confirm", "last", "--repeats", "2", "--http", "none")
+    lab.write("cfg.py", "K = 22")
+    lab.fails(*confirm, status=1, says="cfg.py")
+    lab.write("cfg.py", "K = 1")
+    assert "changed" not in lab.winnow(*confirm).err
+
+
 def unsafe_setup_is_repeated(lab):
     for held, reason in UNSAFE.items():
         start = run_setup(lab, held)
@@ -119,4 +132,4 @@ else:
     sys.path.insert(0, repo("tests", "peers"))
     import optuna_runner
     main(optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
-         preloaded_trials, setup_runs_once, unsafe_setup_is_repeated)
+         preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules)
