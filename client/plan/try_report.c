@@ -165,7 +165,10 @@ static enum err_code put_argv(const struct try_source *run,
 static void put_end(const json_t *trial, json_t *report)
 {
     const json_t *attempts = json_object_get(trial, "attempts_list");
-    const json_t *attempt = json_array_get(attempts, 0);
+    bool was_restarted = /* by preloading */
+        json_array_size(attempts) > 1
+        && strcmp(json_text(json_array_get(attempts, 0), "end"), "cancelled") == 0;
+    const json_t *attempt = json_array_get(attempts, was_restarted ? 1 : 0);
     const char *end = json_text(attempt, "end");
     json_int_t start = json_int(attempt, "start_time");
     json_int_t stop = json_int(attempt, "end_time");
