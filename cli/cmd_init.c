@@ -269,7 +269,8 @@ static enum err_code verify(struct init *init, struct err *err)
     return err_set(
         err, ERR_STATE,
         "found no objective in the trial's output and files, so no file was written: "
-        "print it as NAME=VALUE, or name one of its metrics with --minimize or "
+        "print it as NAME=VALUE with a single number, or name one of its metrics with "
+        "--minimize or "
         "--maximize");
 }
 

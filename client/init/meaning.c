@@ -50,14 +50,16 @@ static const struct meaning meanings[] = {
     { "*_dropout *_dropout_prob *_dropout_rate dropout[0-9ehi] drop_path drop_path_rate "
       "*_pdrop drop",
       SHAPE_DROP, .default_max = 0.9, .priority = 3 },
+    { "rate", SHAPE_DROP, .default_max = 0.9, .context = "dropout(", .priority = 7 },
     { "keep_prob *_keep_prob", SHAPE_SAMPLE, .default_max = 1, .priority = 7 },
     { "lora_r lora_rank", SHAPE_BATCH, .priority = 6 },
     { "momentum sgd_momentum", SHAPE_NEAR_1, .typical = 0.9, .default_max = 0.9999,
       .priority = 5 },
+    { "units", SHAPE_WIDTH, .context = "dense(...)", .why = "may be the output layer" },
     { "hidden hidden_size hidden_sizes hidden_dim hidden_dims hidden_units hidden_channels "
       "hidden_features hidden_width hidden_layer_size* n_hidden num_hidden nhid nhidden "
       "hid_dim hid_size h_dim dim_hidden d_hidden units n_units num_units d_model n_embd "
-      "rnn_size",
+      "rnn_size hidden_nodes",
       SHAPE_WIDTH, .typical = 64, .priority = 6 },
     { "*_hidden_size *_hidden_dim hidden[0-9] hidden_[0-9] hidden_size[0-9] hidden_dim[0-9] "
       "lin[0-9]_size fc[0-9]_size fc[0-9]_dim layer_[0-9]_size layer[0-9]_size "
@@ -71,7 +73,7 @@ static const struct meaning meanings[] = {
       SHAPE_LAYERS, .default_max = 12, .priority = 5 },
     { "max_depth", SHAPE_COUNT, .typical = 6, .default_max = 64, .priority = 8 },
     { "depth", SHAPE_COUNT, .default_max = 64, .context = "tree|boost", .priority = 8 },
-    { "n_estimators n_est num_estimators n_trees num_trees ntree ntrees trees",
+    { "n_estimators n_est estimators num_estimators n_trees num_trees ntree ntrees trees",
       SHAPE_COUNT, .typical = 100, .priority = 6 },
     { "min_samples_leaf min_child_samples min_data_in_leaf n_neighbors degree mtry",
       SHAPE_COUNT, .priority = 5 },
@@ -325,7 +327,9 @@ const char *meaning_excluded(const struct setting *setting)
 bool meaning_is_builtin(const struct setting *setting)
 {
     struct str leaf = setting_leaf(setting);
-    return str_at(leaf, 0) == '_' || str_eq_c(leaf, "?")
+    /* `_lambda` only avoids a keyword. */
+    return (str_at(leaf, 0) == '_' && !meaning_is_known_name(setting))
+           || str_eq_c(leaf, "?")
            || meaning_has_name(setting,
                                "h help* version usage print_config class_path "
                                "*_completion flagfile fromenv tryfromenv undefok "

@@ -331,10 +331,15 @@ def signatures(tree: ast.AST, prefix: str = "") -> dict[str, list[str]]:
     return found
 
 
+def callees(tree: ast.AST, imported: dict[str, list[str]]) -> dict[str, list[str]]:
+    """The known signatures of what the tree may call."""
+    return {**keywords.layer_signatures(tree), **imported, **signatures(tree)}
+
+
 def positional_places(tree: ast.AST, imported: dict[str, list[str]]) -> Iterator[Place]:
-    """The literals that the program passes by position to its own functions and classes. They
+    """The literals that the program passes by position to its own code or to layers. They
     are set as added keywords, so they do not affect the names of other places."""
-    imports, known = keywords.imported_names(tree), {**imported, **signatures(tree)}
+    imports, known = keywords.imported_names(tree), callees(tree, imported)
     passed: dict[tuple[ast.AST, str], ast.expr] = {
         (call, name): value for call in ast.walk(tree) if isinstance(call, ast.Call)
         and not any(isinstance(node, ast.Starred) for node in call.args)
@@ -361,9 +366,10 @@ def describe(tree: ast.AST, configs: list[str], reads: set[object],
         callee = ".".join(path_of(place.owner.func)) if isinstance(place.owner, ast.Call) else ""
         incidental = callee not in ("", "dict") or isinstance(place.scope, FUNCTIONS)
         kinds = (int, float) if incidental else (int, float, bool, str)
+        call = callee + ("(...)" if place.node in getattr(place.owner, "args", ()) else "()")
         if type(value) in kinds and place.name.replace(".", "_").isidentifier():
             yield {"name": place.name, "default": str(value), "type": type(value).__name__,
-                   "call": callee and callee + "()", "incidental": incidental and not place.added,
+                   "call": callee and call, "incidental": incidental and not place.added,
                    "of_library": (isinstance(place.owner, ast.Call)
                                   and bool(keywords.usual(place.owner, imports)[1])),
                    "excluded": why_no_effect(place, reads)}

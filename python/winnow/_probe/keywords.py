@@ -37,6 +37,8 @@ USUAL: list[tuple[str, int | None, dict[str, float]]] = [
     (r"torch\.optim\.SGD", 1, dict(lr=0.001, momentum=0.0, weight_decay=0.0)),
     (r"torch\.optim\.(RMSprop|Adagrad)", 1, dict(lr=0.01, weight_decay=0.0)),
 ]
+# The first parameters of layers, which are usually passed by position.
+LAYERS = [(r".*keras\..*\.(Dense|LSTM|GRU)", "units"), (r".*keras\..*\.Dropout", "rate")]
 # XGBoost and LightGBM prefer these names, so an added keyword would have no effect.
 ALIASES = {"eta": "learning_rate", "lambda_l2": "reg_lambda", "num_iterations": "n_estimators",
            "num_boost_round": "n_estimators", "min_data_in_leaf": "min_child_samples",
@@ -63,6 +65,12 @@ def usual(call: ast.Call, imports: dict[str, str]) -> tuple[int | None, dict[str
     """The call's row of USUAL. Imports tell PyTorch's Adam from that of Keras."""
     name = full_name(call, imports)
     return next((row[1:] for row in USUAL if re.fullmatch(row[0], name)), (None, {}))
+
+
+def layer_signatures(tree: ast.AST) -> dict[str, list[str]]:
+    imports = imported_names(tree)
+    names = {full_name(call, imports) for call in ast.walk(tree) if isinstance(call, ast.Call)}
+    return {name: [first] for name in names for layer, first in LAYERS if re.fullmatch(layer, name)}
 
 
 def left_out(call: ast.Call, imports: dict[str, str]) -> dict[str, float]:

@@ -26,7 +26,7 @@ SAVED_MODEL = r"\.(pth?|ckpt|pkl|joblib|keras|h5|safetensors|onnx)$|\.pth\.|/che
 def plain_edits(imported: dict[str, list[str]], text: str, tree: ast.AST,
                 literals: dict[Place, str]) -> Iterator[Edit]:
     """Edits as a person would. `imported` has the signatures in the program's modules."""
-    imports, known = keywords.imported_names(tree), {**imported, **constants.signatures(tree)}
+    imports, known = keywords.imported_names(tree), constants.callees(tree, imported)
     added: dict[ast.Call, list[str]] = {}
     for place, literal in literals.items():
         node: ast.expr | None = place.node

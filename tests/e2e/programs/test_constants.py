@@ -178,6 +178,28 @@ fit([], len("a")), fit([], 0.1)
           "8\n1\n0.5\n")
 
 
+def layers_and_underscores(lab):
+    lab.write("train.py", """\
+from keras import layers
+model.add(layers.Dense(10)), model.add(layers.Dropout(0.2))
+params = {"_lambda": 0.1, "_private": 2}
+print(params)
+""")
+    review = lab.winnow("init", PYTHON, "train.py").err
+    equal(searched(lab), ["Dropout.rate"])
+    assert "[ ]  Dense.units" in review and "_lambda" in review and "_private" not in review, review
+
+
+def trial_that_preloading_restarts(lab):
+    lab.write("site-packages/lib.py", "import os\nMODE = os.environ.get('MODE')\n")
+    lab.env["PYTHONPATH"] = lab.path("site-packages")
+    lab.write("train.py", "import os\nos.environ['MODE'] = str(1)\nimport lib\n"
+                          "lr = 0.1\nprint('val_loss:', lr + 1)\n")
+    for _ in range(2):
+        lab.winnow("init", "--try", "--force", PYTHON, "train.py")
+        equal(searched(lab), ["lr"])
+
+
 def module_of_a_package(lab):
     lab.write("net/__init__.py", "")
     lab.write("net/sizes.py", "WIDTH = 3\n")
@@ -191,4 +213,5 @@ def module_of_a_package(lab):
 
 main(added_keywords, usual_keywords, module_of_a_package, imported_modules,
      executed_config, same_as_an_edited_script, choice_and_wrong_names, notebook,
-     positions_and_library_calls)
+     positions_and_library_calls,
+     layers_and_underscores, trial_that_preloading_restarts)
