@@ -174,14 +174,13 @@ bool why_second_node(const struct asking *ask)
                                       : trial->awaits_move ? trial->failed_on
                                                            : NULL;
     if (node != NULL) {
-        because(
-            ask, EXPLAIN_SECOND_NODE,
-            mem_printf("%s failed on %s; waiting for a second node, in case that "
-                       "one is faulty",
-                       trial != NULL ? "it" : "trials", node->name),
-            mem_printf(
-                "if winnow failures %s shows a bug, stop waiting with winnow pause %s",
-                ask->name, ask->name));
+        because(ask, EXPLAIN_SECOND_NODE,
+                mem_printf("%s failed on %s; waiting for a second node, in case that "
+                           "one is faulty",
+                           trial != NULL ? "it" : "trials", node->name),
+                mem_printf(
+                    "if winnow failures %s shows a bug, use Ctrl-C or winnow pause %s",
+                    ask->name, ask->name));
     }
     return node != NULL && trial != NULL;
 }
