@@ -150,8 +150,8 @@ static const struct {
       "output out outf input *checkpoint *ckpt resume* cache url uri pretrained weights "
       "tokenizer_name config cfg",
       "", "a file or directory" },
-    { "ngpu ngpus nthread* njobs nproc*",
-      "device devices gpu gpus cuda accel accelerator tpu cpu mps rank world nodes port host "
+    { "ngpu ngpus nthread* njobs nproc* nodes n_nodes *num_nodes min_nodes max_nodes",
+      "device devices gpu gpus cuda accel accelerator tpu cpu mps rank world port host "
       "workers thread threads jobs processes fp16 bf16 tf32 amp precision half compile "
       "backend distributed dist ddp fsdp deepspeed pin prefetch master dataloader",
       "hardware or runtime" },
