@@ -22,7 +22,9 @@ def instance_dict(value: Any) -> dict[str, Any]:
     return guarded(lambda: dict(object.__getattribute__(value, "__dict__")), default={})
 
 
-def module_files() -> dict[str, str]:
-    """The files of the imported modules, by module name. sys.modules may hold any object."""
-    return {name: str(path) for name, module in list(sys.modules.items())
+def module_files(skipped: int = 0) -> dict[str, str]:
+    """The files of the imported modules, by module name, apart from the first `skipped` ones.
+    sys.modules may hold any object."""
+    modules = list(sys.modules.items())[skipped:] if len(sys.modules) > skipped else []
+    return {name: str(path) for name, module in modules
             if type(name) is str and type(path := instance_dict(module).get("__file__")) is str}

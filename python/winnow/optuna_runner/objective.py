@@ -26,7 +26,7 @@ from winnow.optuna_runner import agent, seeds, sweep_file, variables
 from winnow.optuna_runner.codec import RESULT_TAG, Codec
 from winnow.optuna_runner.script import user_traceback
 from winnow.optuna_runner.script_files import ProtectedFiles
-from winnow.optuna_runner.state import SweepDirectory, changed_files, read_pickle
+from winnow.optuna_runner.state import SweepDirectory, changed_files, read_pickle, user_modules
 from winnow.optuna_runner.storages import TrialStorage
 from winnow.optuna_runner.study_writer import blank_trial
 
@@ -214,8 +214,9 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
     notes = {"inputs": changed_inputs, "files": changed_files(job["files"])}
     atexit._clear()  # The script's handlers run in the driver.
     seeds.diverge(trial.number)
-    reads = study._storage.attribute_reads
+    reads, imported = study._storage.attribute_reads, len(sys.modules)
     result = _evaluate(trial, arguments, codec)
+    result["modules"] = user_modules(imported)
     result["reads_attrs"] = study._storage.attribute_reads > reads
     if study._stop_flag:
         files.mark("stop")

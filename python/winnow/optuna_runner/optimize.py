@@ -23,7 +23,8 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, sweep_file, variables
 from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify
-from winnow.optuna_runner.state import EXIT_FILE, SweepDirectory, read_pickle, write_file
+from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, read_pickle, user_modules,
+                                        write_file)
 from winnow.optuna_runner.study_writer import ORIGIN, StudyWriter, blank_trial
 
 if TYPE_CHECKING:
@@ -251,18 +252,24 @@ class OptimizeCall:
                 "search.sampler" not in self._options.settings):
             # Like Optuna, repeat one cell of an exhausted grid.
             cells = sorted(sampler._get_unvisited_grid_ids(study)) or [0]
-        self._run.note_modules()
+        self._run.note_modules(user_modules())
         return {
             "argv": driver.argv, "source": driver.source, "seed": self._run.record["seed"],
             "secret": self._run.record["secret"], "events": driver.events,
             "calls": [*driver.replayed,
                       {**self._signature, "study": driver.snapshot(study, self._codec)}],
-            "files": dict(list(self._run.record["files"].items())[1:]),
+            "files": self._run.modules,
             "host": os.uname().nodename, "first_number": len(trials),
             "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
             "cells": cells, "mlflow": self._mlflow_snapshot(),
             "directories": set(filter(os.path.isdir, list(driver.open_files.directories))),
         }
+
+    def _write_modules(self, files: SweepDirectory) -> None:
+        """For client/project/project_changes.c."""
+        modules = {os.path.relpath(path, self._options.directory): digest
+                   for path, digest in self._run.modules.items()}
+        write_file(files.path("modules.json"), json.dumps(modules).encode())
 
     def _create_sweep(self) -> None:
         name = self._run.next_sweep_name()
@@ -284,9 +291,7 @@ class OptimizeCall:
         os.makedirs(files.directory, mode=0o700, exist_ok=True)
         sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
         write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))
-        modules = {os.path.relpath(path, self._options.directory): digest
-                   for path, digest in job["files"].items()}
-        write_file(files.path("modules.json"), json.dumps(modules).encode())  # project_changes.c
+        self._write_modules(files)
         write_file(files.path("sweep.yaml"), sweep_file.as_yaml(document))
         self._record["sweeps"].append(name)
         self._run.save()
@@ -440,6 +445,8 @@ class OptimizeCall:
             trial = writer.write(entry["index"], self._codec.unpack_trial(result["trial"]))
             study._thread_local.cached_all_trials = None
             self._log(trial, result, reference)
+            if self._options.shares_directory:
+                self._check_modules(result.get("modules", {}), files, reference)
             self._check_shared_files(result.get("read_back", []), reference)
             if not is_fatal and self._callbacks:
                 with self._watching_changes(reference):
@@ -449,6 +456,16 @@ class OptimizeCall:
                     not self._options.is_sequential):
                 self._warn("attrs", ["study.user_attrs"], reference)
         self._progress.update(time.monotonic() - self._started, study)
+
+    def _check_modules(self, hashes: dict[str, str | None], files: SweepDirectory,
+                       reference: str) -> None:
+        """Only the objective imports these."""
+        known = self._run.record["files"]
+        if hashes.keys() - known:
+            self._run.note_modules(hashes)
+            self._run.save()
+            self._write_modules(files)
+        self._warn("files", [path for path in hashes if hashes[path] != known[path]], reference)
 
     def _check_shared_files(self, paths: list[str], reference: str) -> None:
         if not self._options.is_sequential:

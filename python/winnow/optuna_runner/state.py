@@ -57,6 +57,10 @@ def changed_files(hashes: dict[str, str]) -> list[str]:
     return [path for path, known in hashes.items() if file_hash(path) != known]
 
 
+def user_modules(skipped: int = 0) -> dict[str, str | None]:
+    return {path: file_hash(path) for path in module_files(skipped).values() if is_user_file(path)}
+
+
 def _unfinished_sweeps(record: dict[str, Any]) -> list[str]:
     return [name for call in record.get("calls", []) if not call["done"]
             for name in call["sweeps"][-1:]]
@@ -134,10 +138,14 @@ class Run:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self._path)
 
-    def note_modules(self) -> None:
-        for path in module_files().values():
-            if path not in self.record["files"] and is_user_file(path):
-                self.record["files"][path] = file_hash(path)
+    @property
+    def modules(self) -> dict[str, str | None]:
+        """The hashes of the user's files apart from the script."""
+        return dict(list(self.record["files"].items())[1:])
+
+    def note_modules(self, hashes: dict[str, str | None]) -> None:
+        for path, digest in hashes.items():
+            self.record["files"].setdefault(path, digest)
 
     def next_sweep_name(self) -> str:
         self.record["sweeps"] += 1

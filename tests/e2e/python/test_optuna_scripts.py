@@ -86,14 +86,17 @@ def setup_runs_once(lab):
 
 
 def repeats_need_the_same_modules(lab):
-    lab.write("cfg.py", "K = 1")
+    modules = "cfg.py", "lazy.py"
+    for name in modules:
+        lab.write(name, "K = 1")
     lab.winnow("optuna", "--http", "none", PYTHON, lab.write("tune.py", (
         "import cfg, optuna\noptuna.create_study().optimize("
-        "lambda trial: cfg.K + trial.suggest_int('x', 0, 9) * 0, n_trials=1)")))
+        "lambda trial: cfg.K + __import__('lazy').K + trial.suggest_int('x', 0, 9), n_trials=1)")))
     confirm = ("confirm", "last", "--repeats", "2", "--http", "none")
-    lab.write("cfg.py", "K = 22")
-    lab.fails(*confirm, status=1, says="cfg.py")
-    lab.write("cfg.py", "K = 1")
+    for name in modules:
+        lab.write(name, "K = 22")
+        lab.fails(*confirm, status=1, says=name)
+        lab.write(name, "K = 1")
     assert "changed" not in lab.winnow(*confirm).err
 
 
