@@ -34,11 +34,12 @@ add_test(NAME sim_retried_repeat COMMAND winnow-sim --seed 5019)
 add_test(NAME sim_hello_while_starting COMMAND winnow-sim --seed 14645)
 add_test(NAME sim_move_beyond_user_slots COMMAND winnow-sim --seed 15256)
 add_test(NAME sim_refused_job_exists COMMAND winnow-sim --seed 16446 --jobs)
+add_test(NAME sim_only_faulty_left COMMAND winnow-sim --seed 2280)
 set(regressions sim_collected_end sim_signalled_exit sim_collected_start sim_missing_step
   sim_moved_repeat sim_move_beyond_budget sim_front_after_retry sim_patience_after_promotion
   sim_checkpoint_came_back sim_checkpoint_after_repeats sim_made_up_end sim_stalled_hello
   sim_collected_prefetch sim_retried_repeat sim_hello_while_starting sim_move_beyond_user_slots
-  sim_refused_job_exists)
+  sim_refused_job_exists sim_only_faulty_left)
 set_tests_properties(sim sim_same ${regressions} PROPERTIES
   TIMEOUT 180 LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
 label_tests(both_builds sim)

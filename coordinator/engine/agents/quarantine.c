@@ -106,6 +106,18 @@ bool agent_is_avoided(const struct agent *agent)
     return agent->quarantined || agent->node->is_suspected;
 }
 
+/* Those return when the user resumes the sweep, so a faulty node must not use up its
+ * trials meanwhile. */
+static bool has_excluded_agents(const struct sweep *sweep)
+{
+    for (size_t i = 0; i < sweep->unprepared.len; i++) {
+        if (sweep->unprepared.ptr[i].excluded) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool agent_rests(const struct engine *engine,
                  const struct agent *agent,
                  const struct sweep *sweep)
@@ -116,6 +128,7 @@ bool agent_rests(const struct engine *engine,
     return !agent_is_eligible(agent, sweep) || (lacks != NULL && lacks->excluded)
            || (agent->is_late && !agent_has_time(engine, agent, sweep, 1))
            || (agent->node->is_suspected && agent->node->awaits_job && !probe)
+           || (agent->quarantined && !probe && has_excluded_agents(sweep))
            || (((agent_is_avoided(agent) && !probe) || lacks != NULL)
                && others_can(engine, agent, sweep));
 }
