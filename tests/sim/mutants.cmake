@@ -323,10 +323,9 @@ mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
 
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.
 mutant(doubted_failures_pause coordinator/engine/engine_sweep.c
-  [==[    if (!sweep->is_pause_deferred
-        || !fails_too_often(sweep, failed - moving, ended - moving)
+  [==[        || !fails_too_often(sweep, failed - moving, ended - moving)
         || (]==]
-  [==[    if (!sweep->is_pause_deferred || (false && ]==]
+  [==[        || (false && ]==]
   --seeds 778..1777)
 
 # Who is drained gets nothing new, also as a new process.
@@ -378,9 +377,9 @@ mutant(assigned_while_collecting coordinator/engine/engine.c
 
 mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {
-        /* The attempt whose]==]
+        adopt(]==]
   [==[    if (false) {
-        /* The attempt whose]==]
+        adopt(]==]
   --seeds 30..1029)
 
 mutant(held_twice coordinator/engine/schedule/holds.c
