@@ -131,7 +131,7 @@ def import_roots(root: Path) -> list[Path]:
     for file in [*root.glob("*/__init__.py"), *root.glob("*/*/__init__.py")]:
         if file.parent.name.isidentifier() and (spec := importlib.util.find_spec(file.parent.name)):
             places += [Path(path).parent for path in spec.submodule_search_locations or ()]
-    return [place.relative_to(root) for place in dict.fromkeys(map(Path.resolve, places))
+    return [place.relative_to(root) for place in dict.fromkeys(one.resolve() for one in places)
             if root in (place, *place.parents) and not re.search(r"/lib(64)?/python3", str(place))]
 
 
