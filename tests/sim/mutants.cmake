@@ -326,7 +326,7 @@ mutant(doubted_failures_pause coordinator/engine/engine_sweep.c
   [==[        || !fails_too_often(sweep, failed - moving, ended - moving)
         || (]==]
   [==[        || (false && ]==]
-  --seeds 778..1777)
+  --seeds 1142..2141)
 
 # Who is drained gets nothing new, also as a new process.
 mutant(drained_gets_work coordinator/engine/schedule/placement.c
