@@ -112,7 +112,8 @@ def user_traceback(error: BaseException) -> types.TracebackType | None:
 def is_user_file(path: str | None) -> bool:
     """Whether it is the script or a module alongside it, rather than a library."""
     script = getattr(sys.modules["__main__"], "__file__", "")
-    if not path or "-packages" + os.sep in path or path.startswith(os.path.dirname(PACKAGE_DIR)):
+    if not path or "-packages" + os.sep in path or (
+            os.path.normpath(path).startswith(os.path.dirname(PACKAGE_DIR))):
         return bool(path) and path == script
     is_standard = path.startswith(os.path.dirname(os.__file__) + os.sep)
     directory = os.path.join(os.path.dirname(os.path.realpath(script)), "")

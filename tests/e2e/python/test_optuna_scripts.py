@@ -78,6 +78,7 @@ def run_setup(lab, held):
 
 
 def setup_runs_once(lab):
+    lab.env["XDG_CACHE_HOME"] = lab.folder + "/./cache"  # below the script, and not normalised
     equal(run_setup(lab, None), "preloaded")
     equal(len(lab.lines("runs")), 2, "runs in the driver and the slot")
     for number in range(3):
