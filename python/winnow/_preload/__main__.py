@@ -8,7 +8,7 @@ import os
 import sys
 import types
 
-directory = sys.path.pop(0)
+directory = os.path.abspath(sys.path.pop(0))  # as Python spells the entries of PYTHONPATH
 if sys.version_info < (3, 9) or sys.implementation.name != "cpython":
     os.closerange(3, 5)
     os.spawnvp(os.P_WAIT, "winnow", ["winnow", "log", "tag", "winnow.preload",
