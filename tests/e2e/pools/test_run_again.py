@@ -42,6 +42,10 @@ def finish(lab, trials):
 def pause_after(lab, x):
     wait_for(f"trial {x}", lambda: str(x) in lab.lines("starts"))
     lab.winnow("pause", "s")
+    # Or the agent may start a prefetched trial, which would wait for its own file.
+    wait_for("the recall", lambda: all(
+        attempt.get("end") for trial in lab.json("trials", "s") if trial["state"] == "queued"
+        for attempt in lab.json("show", trial["run_id"]).get("attempts_list", [])))
     lab.write(f"go{x}", "")
 
 
