@@ -45,8 +45,11 @@ class Site:
             return json.load(file)
 
     def save(self, name, value):
-        with open(os.path.join(self.folder, name), "w") as file:
+        """Atomic, as tests read while commands write."""
+        part = os.path.join(self.folder, f"{name}.{os.getpid()}")
+        with open(part, "w") as file:
             json.dump(value, file)
+        os.replace(part, os.path.join(self.folder, name))
 
     def say(self, text, status=1):
         """Every command says this and fails, until it is None; with status 0 it is a banner."""
