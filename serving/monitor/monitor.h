@@ -204,11 +204,16 @@ struct window_part {
     bool is_ended;
 };
 /* Finds or creates the run, which it sets in the window, and updates its metrics.
- * ERR_NOTFOUND: the version has been deleted. */
+ * ERR_NOTFOUND: the version or the model is gone. */
 enum err_code window_save(const struct where *where,
                           struct window *window,
                           const struct window_part *part,
                           struct err *err) MUST_USE;
+/* Replaces the error of a save if its model is gone, which any of its requests may be
+ * the first to notice. */
+enum err_code window_explain_error(const struct where *where,
+                                   const struct window *window,
+                                   struct err *err) MUST_USE;
 /* Stores or replaces an artifact of a run. */
 enum err_code window_put_file(const struct where *where,
                               const char *run,

@@ -209,9 +209,10 @@ static enum err_code save(const struct recorder_config *config,
         code = window_save(config->where, window, &part, err);
     }
     json_decref(part.profile);
-    return code == ERR_OK && hooks->saved != NULL
-               ? hooks->saved(hooks->ctx, window, part.is_ended, result_out, err)
-               : code;
+    if (code == ERR_OK && hooks->saved != NULL) {
+        code = hooks->saved(hooks->ctx, window, part.is_ended, result_out, err);
+    }
+    return code == ERR_OK ? code : window_explain_error(config->where, window, err);
 }
 
 enum err_code recorder_save_file(const struct recorder_config *config,

@@ -369,13 +369,6 @@ static enum err_code open_run(const struct where *where,
     AUTO_JSON json_t *tags = json_object();
     struct model_identity now;
     int64_t created = 0;
-    /* Not ERR_NOTFOUND: the window can be saved if the change is undone. */
-    if (find_created(look, window->model, 0, &created, err) == ERR_NOTFOUND) {
-        return err_set(err, ERR_STATE,
-                       "model '%.60s' was renamed, deleted or hidden, so no window is "
-                       "saved and no alert is sent: restart with its current name",
-                       window->model);
-    }
     if (find_created(look, window->model, window->version, &created, err) != ERR_OK
         || model_folder_identify(where, label, &now, err) != ERR_OK
         || open_experiment(where, look, window->model, &experiment, err) != ERR_OK) {
@@ -513,6 +506,25 @@ enum err_code window_save(const struct where *where,
         return code;
     }
     return finish_run(where, window->run, end_of(window), err);
+}
+
+enum err_code window_explain_error(const struct where *where,
+                                   const struct window *window,
+                                   struct err *err)
+{
+    AUTO_LOOK struct look *look = NULL;
+    struct err why = { 0 };
+    int64_t created = 0;
+    /* Not ERR_NOTFOUND: the window can be saved if the change is undone. */
+    if ((err->code == ERR_NOTFOUND || err->code == ERR_DENIED)
+        && look_open(where, &look, &why) == ERR_OK
+        && find_created(look, window->model, 0, &created, &why) == ERR_NOTFOUND) {
+        return err_set(err, ERR_STATE,
+                       "model '%.60s' was renamed, deleted or hidden, so no window is "
+                       "saved and no alert is sent: restart with its current name",
+                       window->model);
+    }
+    return err->code;
 }
 
 /* ---- results of a version ---- */

@@ -59,8 +59,8 @@ def windows_follow_the_model(lab):
     equal(experiment("bob"), MISSING)
 
     server, port = serve(lab, "--watch", LONG, *connect("carol"), model="m/2")
-    predict(port, {"x": 1})
     winnow("alice", "models", "rename", "m", "n")
+    predict(port, {"x": 1})
     server.end()
     server.wait_err("model 'm' was renamed")
     equal(report("n")["rows"], 20)
