@@ -150,10 +150,13 @@ struct compute_node {
     struct list_node watched_node; /* in engine.watched */
     struct mono probe_at;
     bool is_suspected;
-    bool awaits_job;       /* one of its failures does */
-    uint32_t avoided_from; /* the first job that should start elsewhere; 0: none … */
-    struct mono submit_by; /* … which is expected by then */
-    bool is_unavoidable;   /* pools have not found another node */
+    bool awaits_job;        /* one of its failures does, and it idles meanwhile */
+    bool delays_sweep;      /* that job keeps a sweep from pausing or ending … */
+    struct mono give_up_at; /* … until then */
+    bool is_named;          /* in a warning that it may be faulty */
+    uint32_t avoided_from;  /* the first job that should start elsewhere; 0: none … */
+    struct mono submit_by;  /* … which is expected by then */
+    bool is_unavoidable;    /* pools have not found another node */
 };
 
 /* An agent that could not prepare a sweep or was excluded from it (exclusion.c). */

@@ -141,6 +141,7 @@ void rig_fini(struct rig *rig)
         record_destroy(rig->records.ptr[i]);
     }
     vec_fini(&rig->records);
+    mem_free(rig->warning);
     forget_sent(rig);
     vec_fini(&rig->sent);
     vec_fini(&rig->ended);
@@ -234,6 +235,9 @@ static void take_effect(struct rig *rig, struct effect *effect)
         vec_push(&rig->calls, mem_take(&effect->as.pool));
         return;
     case FX_WARN:
+        mem_free(rig->warning);
+        rig->warning = mem_take(&effect->as.warning);
+        return;
     case FX_HELD:
         return;
     case FX_OFFER: /* never the engine's */

@@ -41,6 +41,7 @@ struct rig {
     VEC(struct rig_sent) sent;    /* since rig_clear */
     VEC(struct fx_sweep_ended) ended;
     VEC(struct pool_call *) calls; /* to sites */
+    char *warning;                 /* the newest */
     VEC(struct fx_register) registers;
     VEC(struct fx_notify) notices; /* what they owned has been released */
     VEC(struct fx_suggest) suggests;

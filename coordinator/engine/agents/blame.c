@@ -4,8 +4,9 @@
  *
  * The trial stays failed until a slot is free there, so nothing has to be undone if no
  * second node turns up. Meanwhile it does not pause its sweep, and the sweep does not
- * end. A node with many such failures is suspected, and gets no new trials until the
- * result is known. None of this is recorded: each review derives it from the failures.
+ * end, unless the job for that node takes too long to start. A node with many such
+ * failures is suspected, and gets no new trials until the result is known. None of this
+ * is recorded: each review derives it from the failures.
  */
 #include "coordinator/engine/agents/agents.h"
 
@@ -18,6 +19,11 @@
 
 /* The time that pools have to submit a job once a node is suspected. */
 #define SUBMIT_WAIT_MS (4 * POOL_TICK_MS)
+/* How long a pending job may keep a sweep from pausing or ending. */
+#define JOB_WAIT_MS ((int64_t)60 * 60 * MS_PER_S)
+/* Failures in a row until a node that has worked idles while a job is pending. Fewer
+ * are usually bad points, which grids put side by side. */
+#define IDLE_FAILURES 16u
 
 static size_t failures_in_a_row(const struct compute_node *node)
 {
@@ -101,6 +107,25 @@ static struct target find_target(const struct engine *engine, const struct trial
     return best;
 }
 
+static bool has_results(const struct sweep *sweep)
+{
+    return sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] > 0;
+}
+
+static bool is_out_of_trials(const struct engine *engine, const struct sweep *sweep)
+{
+    return sweep->counts[TRIAL_QUEUED] == 0 && sweep_wants(engine, sweep) == 0;
+}
+
+static bool keeps_trying(const struct engine *engine,
+                         const struct compute_node *node,
+                         const struct sweep *sweep)
+{
+    return !node->is_faulty && has_results(sweep) && activity_of(node).is_proven
+           && failures_in_a_row(node) < IDLE_FAILURES
+           && !is_out_of_trials(engine, sweep);
+}
+
 static bool job_is_expected(const struct engine *engine,
                             struct compute_node *node,
                             const struct sweep *sweep)
@@ -111,7 +136,8 @@ static bool job_is_expected(const struct engine *engine,
             continue;
         }
         if (node->avoided_from == engine->pools.next_job
-            && (pool_is_making_room(pool) || activity_of(node).running > 0)) {
+            && (pool_is_making_room(pool) || activity_of(node).running > 0
+                || keeps_trying(engine, node, sweep))) {
             node->submit_by = mono_add_ms(engine->now, SUBMIT_WAIT_MS);
         }
         if (pool_has_pending_job(pool)
@@ -139,11 +165,6 @@ static bool may_move(const struct engine *engine, const struct node_failure *fai
            && sweep_may_run(engine, sweep) && !sweep_is_over(engine, sweep, NULL);
 }
 
-static bool has_results(const struct sweep *sweep)
-{
-    return sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] > 0;
-}
-
 /* Nothing shows yet that the program can run there at all, or its point is known to
  * work. */
 static bool moves_at_once(const struct node_failure *failure)
@@ -165,7 +186,7 @@ static bool has_failed_last_trials(const struct engine *engine,
     struct node_activity now = activity_of(node);
     bool is_new = !now.is_proven || (!last->agent->proven && !has_results(sweep));
     return is_new && !last->is_before_success && now.running == 0
-           && sweep->counts[TRIAL_QUEUED] == 0 && sweep_wants(engine, sweep) == 0;
+           && is_out_of_trials(engine, sweep);
 }
 
 void failure_set_wait(struct engine *engine,
@@ -185,10 +206,26 @@ void failure_set_wait(struct engine *engine,
     }
 }
 
+/* `delayed` would have paused or ended without a pending job; NULL: no sweep. */
+static void limit_wait(const struct engine *engine,
+                       struct compute_node *node,
+                       const struct sweep *delayed)
+{
+    if (delayed != NULL && !node->delays_sweep) {
+        bool has_worked = !delayed->is_pause_deferred && has_results(delayed);
+        node->give_up_at =
+            mono_add_ms(engine->now, has_worked ? PROBE_INTERVAL_MS : JOB_WAIT_MS);
+    }
+    node->delays_sweep = delayed != NULL;
+    node->is_unavoidable |=
+        node->delays_sweep && !mono_before(engine->now, node->give_up_at);
+}
+
 /* Returns whether one of the node's failed trials runs, or will run, elsewhere. */
 static bool review_failures(struct engine *engine, struct compute_node *node, bool all)
 {
     const struct sweep *last = NULL;
+    const struct sweep *delayed = NULL;
     enum move_wait wait = MOVE_NONE; /* of the trials of `last` */
     bool is_pending = false;
     node->awaits_job = false;
@@ -202,13 +239,20 @@ static bool review_failures(struct engine *engine, struct compute_node *node, bo
             wait = find_target(engine, trial).trust != TRUST_NONE ? MOVE_AWAITS_SLOT
                    : job_is_expected(engine, node, last)          ? MOVE_AWAITS_JOB
                                                                   : MOVE_NONE;
-            node->awaits_job |= wait == MOVE_AWAITS_JOB;
+            node->awaits_job |=
+                wait == MOVE_AWAITS_JOB && !keeps_trying(engine, node, last);
+            if (wait == MOVE_AWAITS_JOB
+                && (last->is_pause_deferred
+                    || (last->live == 0 && is_out_of_trials(engine, last)))) {
+                delayed = last;
+            }
             node->is_unavoidable |= all && wait == MOVE_NONE;
         }
         failure_set_wait(engine, failure, moves ? wait : MOVE_NONE);
         is_pending = is_pending || failure->wait != MOVE_NONE
                      || (trial->live != NULL && trial->live->agent->node != node);
     }
+    limit_wait(engine, node, delayed);
     return is_pending;
 }
 

@@ -178,6 +178,19 @@ record_verdict(struct engine *engine, struct agent *agent, struct effects *effec
     }
 }
 
+/* A small sweep ends before there are enough failures for a quarantine. */
+static void name_suspect(struct compute_node *node, struct effects *effects)
+{
+    if (node->is_suspected && node->succeeded_on != NULL && node->failures.len > 0
+        && !node->is_faulty && !node->is_named) {
+        node->is_named = true;
+        engine_warn(
+            effects, node->failures.ptr[0].trial->sweep->holder,
+            mem_printf("%s may be faulty: a trial that failed there succeeded on %s",
+                       node->name, node->succeeded_on->name));
+    }
+}
+
 static void
 judge_node(struct engine *engine, struct compute_node *node, struct effects *effects)
 {
@@ -228,6 +241,7 @@ void engine_watch_nodes(struct engine *engine, struct effects *effects)
         struct compute_node *node =
             container_of(link, struct compute_node, watched_node);
         judge_node(engine, node, effects);
+        name_suspect(node, effects);
         node_review(engine, node);
         node_move_trials(engine, node, effects);
         if (!recall_from_node(engine, node, effects) && node->failures.len == 0) {

@@ -9,15 +9,19 @@
 
 enum {
     JOBS_MAX = 100,
-    TICKS_MAX = 5000,
+    MINUTE = 60000 / POOL_TICK_MS,
+    TICKS_MAX = 180 * MINUTE,
     JOBS_PER_NODE = 4
 };
 
 struct scenario {
     uint32_t jobs, slots, points;
-    uint32_t ticks; /* that a job takes to end one trial */
-    bool reports;   /* a step before it fails */
-    bool has_bug;   /* it fails on every node */
+    uint32_t ticks;      /* that a job takes to end one trial */
+    bool reports;        /* a step before it fails */
+    bool has_bug;        /* it fails on every node */
+    uint32_t busy_ticks; /* until then, only the first job starts */
+    uint32_t good_first,
+        bad_points; /* the first node fails only so many, after those */
 };
 
 struct cluster {
@@ -25,7 +29,8 @@ struct cluster {
     struct scenario is;
     size_t answered;
     const char *node_of[JOBS_MAX]; /* by the job's number; NULL: it does not run */
-    uint32_t failures;
+    const struct pool_call *pending[JOBS_MAX];
+    uint32_t failures, successes, now;
 };
 
 static const char *const nodes[] = { "n1", "n2", "n3", "n4" };
@@ -49,7 +54,7 @@ static void start_job(struct cluster *c, const struct pool_call *call)
 {
     uint32_t job = call->jobs.ptr[0];
     AUTO_FREE char *name = mem_printf("winnow-00000000-%u", job);
-    assert_true(job < JOBS_MAX);
+    c->pending[job] = NULL;
     for (size_t i = 0; i < ARRAY_LEN(nodes) && c->node_of[job] == NULL; i++) {
         c->node_of[job] = may_use(c, call, nodes[i]) ? nodes[i] : NULL;
     }
@@ -71,10 +76,13 @@ static void answer(struct cluster *c, const struct pool_call *call)
         uint32_t job = call->jobs.ptr[i];
         if (call->call == POOL_BACK) {
             c->node_of[job] = NULL;
+            c->pending[job] = NULL;
             rig_step(&c->rig, (struct event){ .kind = EV_BYE, .peer = job });
         } else if (call->call == POOL_LOOK) {
             strbuf_addf(&text, "winnow-00000000-%u\t%s\t17\t\n", job,
-                        c->node_of[job] != NULL ? "runs" : "ended");
+                        c->node_of[job] != NULL   ? "runs"
+                        : c->pending[job] != NULL ? "waits"
+                                                  : "ended");
         }
     }
     struct pool_answer said = { .pool = call->pool,
@@ -86,7 +94,8 @@ static void answer(struct cluster *c, const struct pool_call *call)
                                                                : strbuf_cstr(&text) };
     rig_step(&c->rig, (struct event){ .kind = EV_POOL_SAID, .as.pool_said = said });
     if (call->call == POOL_ASK) {
-        start_job(c, call);
+        assert_true(call->jobs.ptr[0] < JOBS_MAX);
+        c->pending[call->jobs.ptr[0]] = call;
     }
 }
 
@@ -98,7 +107,10 @@ static void end_trial(struct cluster *c, uint32_t job)
     }
     struct attempt_key key = attempt_key_of(
         container_of(list_first(&agent->attempts), struct attempt, agent_node));
-    if (c->node_of[job] != nodes[0] && !c->is.has_bug) {
+    if ((c->node_of[job] != nodes[0] && !c->is.has_bug)
+        || c->successes < c->is.good_first
+        || (c->is.bad_points > 0 && c->failures == c->is.bad_points)) {
+        c->successes++;
         rig_whole(&c->rig, job, key, "acc", 1);
         return;
     }
@@ -110,38 +122,47 @@ static void end_trial(struct cluster *c, uint32_t job)
     c->failures++;
 }
 
-static void tick(struct cluster *c, uint32_t now)
+static void tick(struct cluster *c)
 {
     rig_advance(&c->rig, POOL_TICK_MS);
     while (c->answered < c->rig.calls.len) {
         answer(c, c->rig.calls.ptr[c->answered++]);
     }
     for (uint32_t job = 1; job < JOBS_MAX; job++) {
+        if (c->pending[job] != NULL && (job == 1 || c->now >= c->is.busy_ticks)) {
+            start_job(c, c->pending[job]);
+        }
         if (c->node_of[job] != NULL) {
             rig_step(&c->rig, (struct event){ .kind = EV_HEARTBEAT, .peer = job });
         }
-        if (c->node_of[job] != NULL && (now + job) % c->is.ticks == 0) {
+        if (c->node_of[job] != NULL && (c->now + job) % c->is.ticks == 0) {
             end_trial(c, job);
         }
     }
 }
 
-static bool goes_well(struct scenario is)
+static const struct sweep *run(struct cluster *c)
 {
-    struct cluster c = { .is = is };
     AUTO_FREE char *text = mem_printf(
         "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"
         "space: {n: {int: [0, 100000]}}\nbudget: {trials: 40}\n"
         "pools: [{kind: slurm, max_jobs: %u, slots: %u}]\n",
-        is.jobs, is.slots);
-    rig_init(&c.rig);
-    c.rig.points = is.points;
-    rig_submit(&c.rig, text);
-    assert_int_equal(c.rig.reply_code, ERR_OK);
-    const struct sweep *sweep = engine_sweep(c.rig.engine, 1);
-    for (uint32_t now = 0; now < TICKS_MAX && sweep->state == SWEEP_RUNNING; now++) {
-        tick(&c, now);
+        c->is.jobs, c->is.slots);
+    rig_init(&c->rig);
+    c->rig.points = c->is.points;
+    rig_submit(&c->rig, text);
+    assert_int_equal(c->rig.reply_code, ERR_OK);
+    const struct sweep *sweep = engine_sweep(c->rig.engine, 1);
+    for (; c->now < TICKS_MAX && sweep->state == SWEEP_RUNNING; c->now++) {
+        tick(c);
     }
+    return sweep;
+}
+
+static bool goes_well(struct scenario is)
+{
+    struct cluster c = { .is = is };
+    const struct sweep *sweep = run(&c);
     /* Each slot may fail a first trial, its replacement and a moved one. */
     bool is_good = sweep->state != SWEEP_RUNNING
                    && c.failures <= 3 * (is.jobs * is.slots + SUSPECT_FIRST_FAILURES)
@@ -188,11 +209,60 @@ static void test_a_bug_stops_the_sweep_soon(void **state)
     check_all(true);
 }
 
+static void test_on_a_busy_cluster(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        struct scenario is;
+        uint32_t results, failures_max, minutes_max;
+    } rows[] = {
+        /* A broken node, from the start or later. */
+        { { .points = 30, .busy_ticks = 50 * MINUTE }, 30, 10, 55 },
+        { { .points = 40, .busy_ticks = 30 * MINUTE, .good_first = 5 }, 40, 20, 35 },
+        /* A bug. */
+        { { .points = 30, .busy_ticks = TICKS_MAX, .has_bug = true }, 0, 10, 61 },
+        { { .points = 1, .busy_ticks = TICKS_MAX, .has_bug = true }, 0, 1, 61 },
+        /* Bad points, in the middle or at the end. */
+        { { .points = 30, .busy_ticks = TICKS_MAX, .good_first = 3, .bad_points = 9 },
+          21,
+          9,
+          2 },
+        { { .points = 30, .busy_ticks = TICKS_MAX, .good_first = 21 }, 21, 9, 12 },
+    };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(rows); i++) {
+        struct cluster c = { .is = rows[i / 2].is };
+        c.is.jobs = i % 2 == 0 ? 1 : 4;
+        c.is.slots = c.is.ticks = 1;
+        const struct sweep *sweep = run(&c);
+        assert_int_equal(sweep->counts[TRIAL_FINISHED], rows[i / 2].results);
+        assert_in_range(c.failures, 1, rows[i / 2].failures_max);
+        assert_in_range(c.now, 0, rows[i / 2].minutes_max * MINUTE);
+        rig_fini(&c.rig);
+    }
+}
+
+static void test_a_small_sweep_names_the_node(void **state)
+{
+    UNUSED(state);
+    for (uint32_t points = 1; points <= 2; points++) {
+        struct cluster c = {
+            .is = { .jobs = 1, .slots = 1, .ticks = 1, .points = points }
+        };
+        run(&c);
+        assert_string_equal(
+            text_or(c.rig.warning, ""),
+            "n1 may be faulty: a trial that failed there succeeded on n2");
+        rig_fini(&c.rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_every_point_gets_its_result),
         TEST(test_a_bug_stops_the_sweep_soon),
+        TEST(test_on_a_busy_cluster),
+        TEST(test_a_small_sweep_names_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
