@@ -32,10 +32,18 @@ def _try_lock(file: IO[str]) -> bool:
     return True
 
 
-def _has_expired(file: IO[str]) -> bool:
-    file.seek(0)
-    return (file.read() not in ("", os.uname().nodename)
-            and time.time() - os.fstat(file.fileno()).st_mtime > STALE_S)
+def _remove_expired(path: str) -> bool:
+    """Without the guard, the second of two processes would remove the first one's new lock."""
+    with open(path + ".takeover", "a") as guard:
+        if not _try_lock(guard):
+            return False
+        with contextlib.suppress(FileNotFoundError):
+            with open(path) as file:
+                if (file.read() in ("", os.uname().nodename)
+                        or time.time() - os.fstat(file.fileno()).st_mtime <= STALE_S):
+                    return False
+            os.unlink(path)
+    return True
 
 
 def _is_on_nfs(file: IO[str]) -> bool:
@@ -48,11 +56,9 @@ def _is_on_nfs(file: IO[str]) -> bool:
 def acquire(path: str) -> IO[str] | None:
     """The lock lasts while the returned file is open. None: another process holds it."""
     while not _try_lock(file := open(path, "a+")):
-        with file:
-            if not _has_expired(file):
-                return None
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(path)
+        file.close()
+        if not _remove_expired(path):
+            return None
     file.truncate(0)
     if _is_on_nfs(file):
         print(os.uname().nodename, end="", file=file, flush=True)
