@@ -270,8 +270,7 @@ static enum err_code verify(struct init *init, struct err *err)
         err, ERR_STATE,
         "found no objective in the trial's output and files, so no file was written: "
         "print it as NAME=VALUE with a single number, or name one of its metrics with "
-        "--minimize or "
-        "--maximize");
+        "--minimize or --maximize");
 }
 
 /* A script that was started from a terminal stops only for a doubtful objective. */

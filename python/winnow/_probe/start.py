@@ -18,7 +18,7 @@ FRAMEWORKS = (r"hydra\.main|\w*CLI|auto_cli|click\.(group|option)|\.command|type
               r"automain|run_commandline")
 WORK = (r"(?<=\.)(backward|fit|step|learn|train_on_batch|save|write_text|write_bytes)|rmtree|"
         r"unlink|os\.(remove|rename|replace)|shutil\.(move|copy\w*)|to_csv|"
-        r"(\w*trainer|xgb|lgb)\.train")
+        r"(\w*trainer|xgb|lgb)\.train|MlflowClient|mlflow\.(set_experiment|start_run)")
 
 
 class Event(NamedTuple):

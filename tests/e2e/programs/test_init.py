@@ -96,8 +96,12 @@ def nothing_is_trained(lab):
     option = "p.add_argument('--lr', type=float, default=0.1)\n"
     parser = "import argparse\np = argparse.ArgumentParser(%s)\n" + option
     lab.write("eager.py", start)
+    lab.write("site-packages/mlflow.py", "def MlflowClient():\n    " + start)
+    lab.env["PYTHONPATH"] = lab.path("site-packages")
+    client = "import mlflow\nmlflow.MlflowClient()\n"
     for text, says in ((parser % "add_help=False" + "p.parse_known_args()\n" + start, ""),
                        (parser % "" + start + "p.parse_args()\n", ""),
+                       (client + parser % "" + "p.parse_args()\n", ""),
                        ("import eager\n" + parser % "" + "p.parse_args()\n", ""),
                        ("import sys\nlr = sys.argv[-1]\n" + start, "no --help"),
                        ("def main(lr=0.1):\n    " + start + "fire.Fire(main)\n", ""),
