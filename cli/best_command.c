@@ -6,6 +6,7 @@
 #include "cli/io/option_readers.h"
 #include "cli/tables/matrix_report.h"
 #include "client/init/init.h"
+#include "client/project/shell_environment.h"
 
 static void adapt(const struct opts *opts, enum output_format format, json_t *trial)
 {
@@ -55,15 +56,22 @@ write_config(struct look *look, const json_t *trial, const char *path, struct er
 
 /* Replaces the trial's command by that of the copy. */
 static enum err_code
-write_source(struct look *look, json_t *trial, const char *path, struct err *err)
+write_source(const struct opts *opts, struct look *look, json_t *trial, struct err *err)
 {
+    struct where where;
     AUTO_JSON json_t *shown = NULL;
     AUTO_JSON json_t *sweep = NULL;
     AUTO_JSON json_t *copy = NULL;
     if (look_ask(look, "show", "ref", json_text(trial, "run_id"), &shown, err) != ERR_OK
         || look_ask(look, "show", "ref", json_text(shown, "sweep_id"), &sweep, err)
-               != ERR_OK
-        || script_copy(sweep, trial, path, &copy, err) != ERR_OK
+               != ERR_OK) {
+        return err->code;
+    }
+    where_resolve(opts, &where);
+    if (where.home != NULL) { /* the trials' Python knows what they imported */
+        shell_environment_restore(where.home, json_text(sweep, "id"), output_say);
+    }
+    if (script_copy(sweep, trial, opts->values[OPT_SOURCE], &copy, err) != ERR_OK
         || (json_str(copy, "config") != NULL
             && write_config(look, trial, json_text(copy, "config"), err) != ERR_OK)) {
         return err->code;
@@ -121,7 +129,7 @@ int best_command(const struct opts *opts, json_t *args)
             output_say("trial %lld misses a constraint",
                        (long long)json_int(trial, "number"));
         }
-        if (source != NULL && write_source(look, trial, source, &err) != ERR_OK) {
+        if (source != NULL && write_source(opts, look, trial, &err) != ERR_OK) {
             return output_fail(&err);
         }
         strbuf_addf(&out, "%s%s%s\n", text_or(fetch, ""), fetch != NULL ? " && " : "",

@@ -12,6 +12,7 @@ import os
 import re
 import shlex
 import shutil
+import site
 import sys
 import tokenize
 from pathlib import Path
@@ -125,8 +126,13 @@ def write_tree(source: Path, target: Path, files: dict[Path, bytes],
     return linked
 
 
-def import_roots(root: Path) -> list[Path]:
+def import_roots(root: Path, command: str) -> list[Path]:
     """The project's directories that PYTHONPATH or an editable installation makes importable."""
+    named = [word.replace("$PWD", ".").partition("/bin/")[0]
+             for word in shlex.split(command) if "/bin/" in word]
+    for prefix in *named, ".venv":  # environments that need no activation
+        for packages in (root / prefix).glob("lib/python3*/site-packages"):
+            site.addsitedir(str(packages))
     places = list(map(Path, sys.path))
     for file in [*root.glob("*/__init__.py"), *root.glob("*/*/__init__.py")]:
         if file.parent.name.isidentifier() and (spec := importlib.util.find_spec(file.parent.name)):
@@ -147,7 +153,7 @@ def copy_project(command: str, target: Path, root: Path, config: str) -> dict[st
     target.parent.mkdir(parents=True, exist_ok=True)
     linked = write_tree(root, target, {root / config: b""}, {})
     (target / config).unlink()
-    if roots := import_roots(root):  # the original's modules would read the original's config
+    if roots := import_roots(root, command):  # the original's modules would read the original's config
         command = f"export {python_path([target / place for place in roots])} && {command}"
     return {"path": str(target), "command": f"(cd {shlex.quote(str(target))} && {command})",
             "config": str(target / config), "linked": ", ".join(linked)}

@@ -89,11 +89,20 @@ def config_beside_an_installed_module(lab) -> None:
     lab.write("src/net/c.json", '{"lr": 1.0, "text": ""}')
     lab.write("src/net/__init__.py", "import json\nC = json.load(open(__path__[0] + '/c.json'))")
     lab.write("t.py", "import net\nprint('{text}\\nloss={lr}'.format(**net.C))")
-    lab.env["PYTHONPATH"] = lab.path("src")
-    sweep(lab, PYTHON + " t.py", "config: src/net/c.json")
-    command = lab.winnow("best", "--source", "tuned").out
-    printed = subprocess.check_output(command, shell=True, cwd=lab.path(), env=lab.env, text=True)
-    equal(printed, lab.winnow("logs", lab.json("best")["run_id"]).out)
+    subprocess.check_call([PYTHON, "-m", "venv", "--without-pip", lab.path("env")])
+    packages, = Path(lab.path("env")).glob("lib/*/site-packages")
+    (packages / "net.pth").write_text(lab.path("src"))
+    plain = dict(lab.env, PYTHONPATH="")
+    activated = {"VIRTUAL_ENV": lab.path("env"), "PATH": lab.path("env/bin:") + plain["PATH"]}
+    for i, (python, variables) in enumerate([(PYTHON, {"PYTHONPATH": lab.path("src")}),
+                                             ("python3", activated), ("env/bin/python", {})]):
+        lab.env = used = {**plain, **variables}
+        sweep(lab, python + " t.py", "config: src/net/c.json")
+        lab.env = plain
+        command = lab.winnow("best", "--source", f"tuned{i}").out
+        printed = subprocess.check_output(command, shell=True, cwd=lab.path(), env=used, text=True)
+        equal(printed, lab.winnow("logs", lab.json("best")["run_id"]).out)
+        lab.winnow("rm", "last")
 
 
 def matrix(lab) -> None:
