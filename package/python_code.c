@@ -20,6 +20,8 @@ extern const unsigned char python_tree[];
 extern const size_t python_tree_len;
 extern const char python_tree_hash[];
 
+#define VERSION_DIR "/python/%.16s"
+
 static bool has_text(const char *path, const char *text, size_t len)
 {
     AUTO_STRBUF struct strbuf found = STRBUF_INIT(len + 1);
@@ -54,7 +56,7 @@ python_code_unpack_below(const char *root, char **dir_out, struct err *err)
     if (stat(root, &status) != 0 || status.st_uid != geteuid()) {
         return err_set(err, ERR_DENIED, "'%s' belongs to another user", root);
     }
-    AUTO_FREE char *dir = mem_printf("%s/python/%.16s", root, python_tree_hash);
+    AUTO_FREE char *dir = mem_printf("%s" VERSION_DIR, root, python_tree_hash);
     const char *name = (const char *)python_tree;
     const char *end = name + python_tree_len;
     while (name < end && code == ERR_OK) {
@@ -104,6 +106,15 @@ enum err_code python_code_unpack(char **dir_out, struct err *err)
                    "cannot unpack winnow's Python packages (set XDG_CACHE_HOME to a "
                    "writable directory): %s",
                    why.msg);
+}
+
+const char *python_code_user_path(const char *path)
+{
+    AUTO_FREE char *ours = mem_printf(VERSION_DIR, python_tree_hash);
+    size_t len = strcspn(path, ":");
+    return str_ends(str_sub(str_from(path), 0, len), str_from(ours))
+               ? path + len + (path[len] == ':')
+               : path;
 }
 
 enum err_code python_code_exec(char *const argv[], struct err *err)

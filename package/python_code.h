@@ -20,5 +20,7 @@ python_code_unpack_below(const char *root, char **dir_out, struct err *err) MUST
  * only on failure: ERR_NOTFOUND if there is no such program. No other thread may be
  * running. */
 enum err_code python_code_exec(char *const argv[], struct err *err) MUST_USE;
+/* A value of PYTHONPATH without the entry that python_code_exec has added. */
+const char *python_code_user_path(const char *path);
 
 #endif

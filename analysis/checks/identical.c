@@ -28,7 +28,7 @@
 /* Parameters that are tested alone; each test compares all pairs of trials. */
 #define SUSPECTS_MAX 16u
 
-#define REMEDY "check with `winnow plan FILE --try`"
+#define REMEDY "if you use a sweep file, check with `winnow plan FILE --try`"
 
 static bool has_state(const json_t *trial, const char *state)
 {

@@ -440,7 +440,7 @@ char *project_change_warning(const char *home,
         strbuf_adds(&text, use == PROJECT_UNUSED ? "to run the changed files, "
                                                  : "to keep their results apart, ");
     }
-    strbuf_adds(&text, "start a new sweep with winnow run FILE --new");
+    strbuf_adds(&text, "start a new sweep by running its file or script with --new");
     return strbuf_take(&text);
 }
 

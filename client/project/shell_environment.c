@@ -10,6 +10,7 @@
 #include "base/sys/fsx.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/sweep_spec.h"
+#include "package/python_code.h"
 #include "store/home_place.h"
 
 #define RECORDS_DIR "environments"
@@ -148,7 +149,10 @@ void shell_environment_restore(const char *home, const char *key, warn_fn *warn)
     const char *python_path = json_str(record, "python_path");
     if (python_path != NULL && environ_nonempty("PYTHONPATH") == NULL) {
         set_variable("PYTHONPATH", python_path);
-        warn("using PYTHONPATH=%s, as the earlier trials did", python_path);
+        const char *own = python_code_user_path(python_path);
+        if (own[0] != '\0') {
+            warn("using PYTHONPATH=%s, as the earlier trials did", own);
+        }
     }
     if (prefix == NULL || is_chosen_by_user()
         || strcmp(prefix, text_or(active_prefix(), "")) == 0) {

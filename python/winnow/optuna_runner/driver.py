@@ -7,6 +7,7 @@ import copy
 import functools
 import importlib.util
 import os
+import shutil
 import sys
 import threading
 from collections.abc import Iterator
@@ -256,6 +257,8 @@ def run_driver(option_words: list[str], argv: list[str], only_prepares: bool) ->
         driver.open_run()
     except OSError as error:
         notify(f"cannot open '{error.filename}': {error.strerror}")
+        if error.filename == argv[0] and shutil.which(argv[0]):
+            notify("a launcher goes first, as in: uv run winnow optuna SCRIPT")
         return 2
     except Refused as refusal:
         notify(refusal.message)
