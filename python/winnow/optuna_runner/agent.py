@@ -27,6 +27,12 @@ def _call(*words: str, accepted: tuple[int, ...] = (0,)) -> subprocess.Completed
     return done
 
 
+def proposed_values() -> dict[str, Any]:
+    """What `suggest` would return for the parameters that the sweep knows."""
+    with open(ENVIRONMENT["WINNOW_PARAMS"], encoding="utf-8") as file:
+        return dict(json.load(file))
+
+
 def suggest(name: str, spec: dict[str, Any], *fixed: Any) -> Any:
     """Returns a parameter's value, or records the one that is given."""
     values = [f"--value={json.dumps(value, ensure_ascii=False)}" for value in fixed]

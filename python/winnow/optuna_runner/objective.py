@@ -8,6 +8,7 @@ import json
 import logging
 import math
 import os
+import random
 import signal
 import sys
 import traceback
@@ -33,10 +34,23 @@ from winnow.optuna_runner.study_writer import blank_trial
 ATTRIBUTE_TAGS_MAX = 50
 ATTRIBUTE_CHARS_MAX = 1000
 READ_BACK_MAX = 20
+BOUND_MARGIN = 1e-3  # of the range
+
+
+def _inside_bounds(value: Any, distribution: Any, number: int) -> list[float]:
+    """A replacement for a continuous value on a bound, if it is one. Optuna's default sampler
+    never returns those, so scripts ask for ranges such as 0 to 1 where 0 is an error."""
+    low, high = distribution.low, distribution.high
+    if distribution.step is not None or value not in (low, high):
+        return []
+    width = min(high - low, value) if distribution.log else high - low
+    margin = width * BOUND_MARGIN * random.Random(number).uniform(0.1, 1)
+    return [low + margin if value == low else high - margin]
 
 
 class AgentSampler(optuna.samplers.BaseSampler):
-    def __init__(self, script_sampler: Any) -> None:
+    def __init__(self, script_sampler: Any, avoids_bounds: bool) -> None:
+        self._proposed = agent.proposed_values() if avoids_bounds else {}
         self._base, self._fixed = sweep_file.base_sampler(script_sampler)
         self.suggested: set[str] = set()
 
@@ -53,7 +67,10 @@ class AgentSampler(optuna.samplers.BaseSampler):
         if "grid_id" in trial.system_attrs:
             return self._base.sample_independent(study, trial, param_name, param_distribution)
         spec = parameter_spec(sweep_file.storable(param_distribution))
-        value = agent.suggest(escape_name(param_name), spec)
+        name = escape_name(param_name)
+        inside = (_inside_bounds(self._proposed.get(name), param_distribution, trial.number)
+                  if "float" in spec else [])
+        value = agent.suggest(name, spec, *inside)
         self.suggested.add(param_name)
         if "choice" in spec:
             keys = list(map(choice_key, spec["choice"]))
@@ -117,7 +134,9 @@ def _start_trial(study: Any, job: dict[str, Any], index: int, codec: Codec,
     trial_id = storage.create_new_trial(0, template_trial=template)
     storage.get_trial(trial_id).number = number
     study._storage = storage
-    study.sampler, study.pruner = AgentSampler(study.sampler), AgentPruner()
+    # Repeats of earlier releases' trials must keep their values.
+    study.sampler = AgentSampler(study.sampler, job.get("avoids_bounds", False))
+    study.pruner = AgentPruner()
     study._stop_flag = False
     study._thread_local.in_optimize_loop = True
     return Trial(study, trial_id)
@@ -216,7 +235,8 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
     seeds.diverge(trial.number)
     reads, imported = study._storage.attribute_reads, len(sys.modules)
     result = _evaluate(trial, arguments, codec)
-    result["modules"] = user_modules(imported)
+    result["modules"] = {path: digest for path, digest in user_modules(imported).items()
+                         if path not in script_files.written}
     result["reads_attrs"] = study._storage.attribute_reads > reads
     if study._stop_flag:
         files.mark("stop")

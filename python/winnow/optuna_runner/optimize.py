@@ -258,7 +258,7 @@ class OptimizeCall:
             "secret": self._run.record["secret"], "events": driver.events,
             "calls": [*driver.replayed,
                       {**self._signature, "study": driver.snapshot(study, self._codec)}],
-            "files": self._run.modules,
+            "files": self._run.modules, "avoids_bounds": True,
             "host": os.uname().nodename, "first_number": len(trials),
             "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
             "cells": cells, "mlflow": self._mlflow_snapshot(),

@@ -108,7 +108,7 @@ class ProtectedFiles(OpenFiles):
         self._redirected: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()
         self._unshared: list[tuple[str, int, tuple[int, int]]] = []
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
-        self._written: set[str] = set()  # By the objective.
+        self.written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
 
     def protect(self, private: str, is_driver_host: bool) -> None:
@@ -117,7 +117,7 @@ class ProtectedFiles(OpenFiles):
         self._directory = os.getcwd()
         # On another host, these do not have the driver's files.
         self._local = () if is_driver_host else (*_LOCAL_DIRECTORIES, os.environ.get("TMPDIR"))
-        self._written, self.read_back = set(), set()
+        self.written, self.read_back = set(), set()
         self._is_active = True
 
     def install(self) -> None:
@@ -149,8 +149,8 @@ class ProtectedFiles(OpenFiles):
             return
         path = os.path.abspath(file)
         if "w" in mode:
-            self._written.add(path)
-        elif "r" in mode and path in self._written and os.path.isfile(path):
+            self.written.add(path)
+        elif "r" in mode and path in self.written and os.path.isfile(path):
             self.read_back.add(path)
 
     def _path(self, path: Any, options: dict[str, Any]) -> str | None:

@@ -14,6 +14,13 @@ def objective(trial):
     return trial.number
 optuna.create_study().optimize(objective, n_trials=4)
 """
+BOUNDS = """import optuna
+def objective(trial):
+    x, y = trial.suggest_float("x", 0, 1), trial.suggest_float("y", 0.5, 1, log=True)
+    assert 0 < x < 1 and 0.5 < y < 1
+    return x - y
+optuna.create_study(sampler=optuna.samplers.TPESampler(seed=1)).optimize(objective, n_trials=14)
+"""
 # As SciPy, NumPy and rich do while they are imported.
 LIBRARY = "import numpy.random\nnumpy.random.default_rng()\nfrom builtins import open\n"
 RICH = "import random\nrandom.getrandbits(24)\n"
@@ -87,18 +94,31 @@ def setup_runs_once(lab):
 
 
 def repeats_need_the_same_modules(lab):
+    lab.env.pop("PYTHONPATH", None)
     modules = "cfg.py", "lazy.py"
     for name in modules:
         lab.write(name, "K = 1")
     lab.winnow("optuna", "--http", "none", PYTHON, lab.write("tune.py", (
-        "import cfg, optuna\noptuna.create_study().optimize("
-        "lambda trial: cfg.K + __import__('lazy').K + trial.suggest_int('x', 0, 9), n_trials=1)")))
+        "import cfg, importlib, optuna, pathlib\ndef objective(trial):\n"
+        "    pathlib.Path('generated.py').write_text('')\n    importlib.invalidate_caches()\n"
+        "    import generated, lazy\n    return cfg.K + lazy.K + trial.suggest_int('x', 0, 9)\n"
+        "optuna.create_study().optimize(objective, n_trials=1)")))
+    os.remove(lab.path("generated.py"))
     confirm = ("confirm", "last", "--repeats", "2", "--http", "none")
     for name in modules:
         lab.write(name, "K = 22")
         lab.fails(*confirm, status=1, says=name)
         lab.write(name, "K = 1")
-    assert "changed" not in lab.winnow(*confirm).err
+    said = lab.winnow(*confirm).err
+    assert "changed" not in said and "PYTHONPATH" not in said, said
+
+
+def bounds_are_avoided(lab):
+    lab.winnow("optuna", "--http", "none", "--slots", "1", PYTHON, lab.write("tune.py", BOUNDS))
+    lab.winnow("confirm", "last", "--repeats", "2", "--http", "none")
+    best = lab.json("best")
+    assert 0 < best["params"]["x"] <= 1e-3 and 0.999 <= best["params"]["y"] < 1, best
+    equal(best["value"], best["params"]["x"] - best["params"]["y"])
 
 
 def unsafe_setup_is_repeated(lab):
@@ -136,4 +156,5 @@ else:
     sys.path.insert(0, repo("tests", "peers"))
     import optuna_runner
     main(optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
-         preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules)
+         preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules,
+         bounds_are_avoided)
