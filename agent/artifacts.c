@@ -161,7 +161,9 @@ void artifacts_warn(struct trial *trial, struct str lines)
     }
     struct agent_event event = { .kind = AGENT_EV_LOG_GREW, .serial = trial->serial };
     event.as.log_size = trial->log.size;
-    agent_feed(trial->agent, &event);
+    if (!trial->agent->stepping) { /* else it is starting, and its output will follow */
+        agent_feed(trial->agent, &event);
+    }
 }
 
 /* The program may read it back. */

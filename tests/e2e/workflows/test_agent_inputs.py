@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Inputs on agents: fetched once per machine, and never mixed with a modified copy."""
 
-from lab import equal, grid, main, wait_for
+from lab import equal, grid, main, process_alive, wait_for
 
 import glob
 import os
@@ -94,15 +94,16 @@ def data_in_place_that_changes_pauses_the_sweep(lab):
 def a_checkpoint_of_modified_data_does_not_survive_a_kill(lab):
     lab.write("n", "1\n")
     script = ("c={checkpoint_dir}/n; [ -e $c ] || [ -e again ] || echo 9 > n; "
-              f"[ -e $c ] || cp {{n}} $c; touch saved; {until('again')}; "
+              f"[ -e $c ] || cp {{n}} $c; echo $PPID > saved; {until('again')}; "
               "echo value=$(cat $c) {x}")
     path = sweep(lab, script, "{n: {path: n, package: false}}", x=1)
     lab.write(path, lab.read(path).replace("run: {", "run: {checkpoint: local, "))
     run = lab.start("run", path, "--http", "none")
-    wait_for("the checkpoint", lambda: os.path.exists(lab.path("saved")))
+    wait_for("the checkpoint", lambda: lab.lines("saved"))
     # Without a recorded start, the next attempt would begin without a checkpoint anyway.
     wait_for("the start", lambda: lab.json("trials", "last")[0]["state"] == "running")
     run.kill()
+    wait_for("the old helper's end", lambda: not process_alive(int(lab.read("saved"))))
     lab.write("n", "1\n")
     lab.write("again", "")
     result = lab.winnow("resume", "last", "--http", "none")
