@@ -256,9 +256,11 @@ def run_driver(option_words: list[str], argv: list[str], only_prepares: bool) ->
             driver.check_script()
         driver.open_run()
     except OSError as error:
-        notify(f"cannot open '{error.filename}': {error.strerror}")
         if error.filename == argv[0] and shutil.which(argv[0]):
-            notify("a launcher goes first, as in: uv run winnow optuna SCRIPT")
+            notify(f"'{argv[0]}' is no script in this directory; a launcher goes first, as in: "
+                   "uv run winnow optuna SCRIPT")
+        else:
+            notify(f"cannot open '{error.filename}': {error.strerror}")
         return 2
     except Refused as refusal:
         notify(refusal.message)

@@ -232,7 +232,7 @@ def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
     changed_inputs = variables.differences(job["calls"][-1]["inputs"], digests)
     notes = {"inputs": changed_inputs, "files": changed_files(job["files"])}
     atexit._clear()  # The script's handlers run in the driver.
-    seeds.diverge(trial.number)
+    seeds.diverge(trial.number, int(os.environ.get("WINNOW_REPEAT", 1)))
     reads, imported = study._storage.attribute_reads, len(sys.modules)
     result = _evaluate(trial, arguments, codec)
     result["modules"] = {path: digest for path, digest in user_modules(imported).items()

@@ -76,13 +76,14 @@ def across_fork() -> Iterator[None]:
         after_import("torch", _seed_torch)
 
 
-def diverge(number: int) -> None:
-    """Gives a trial its own random numbers, as it would have in a single process. They derive
+def diverge(number: int, repeat: int) -> None:
+    """Gives a run its own random numbers, as it would have in a single process. They derive
     from the current state, so a script that sets its seeds stays reproducible."""
     import numpy.random
+    run = f"{number}" if repeat == 1 else f"{number} {repeat}"
 
     def derived(drawn: object) -> int:
-        return random.Random(f"{drawn} {number}").getrandbits(32)
+        return random.Random(f"{drawn} {run}").getrandbits(32)
 
     def seed_torch(torch: Any) -> None:
         torch.manual_seed(derived(torch.rand(1, device="cpu").item()))

@@ -113,6 +113,19 @@ def repeats_need_the_same_modules(lab):
     assert "changed" not in said and "PYTHONPATH" not in said, said
 
 
+def repeats_draw_new_numbers(lab):
+    lab.winnow("optuna", "--http", "none", PYTHON, lab.write("tune.py", (
+        "import numpy, optuna, random\ndef objective(trial):\n"
+        "    print(random.random(), numpy.random.rand(), file=open('drawn', 'a'), flush=True)\n"
+        "    return trial.suggest_int('x', 0, 9)\n"
+        "optuna.create_study().optimize(objective, n_trials=1)")))
+    lab.winnow("confirm", "last", "--repeats", "3", "--http", "none")
+    drawn = lab.read("drawn").split()
+    assert len(set(drawn)) == len(drawn) >= 6, drawn
+    lab.winnow("reproduce", "last/0", "--http", "none")
+    equal(set(lab.read("drawn").split()), set(drawn))
+
+
 def bounds_are_avoided(lab):
     lab.winnow("optuna", "--http", "none", "--slots", "1", PYTHON, lab.write("tune.py", BOUNDS))
     lab.winnow("confirm", "last", "--repeats", "2", "--http", "none")
@@ -157,4 +170,4 @@ else:
     import optuna_runner
     main(optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
          preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules,
-         bounds_are_avoided)
+         repeats_draw_new_numbers, bounds_are_avoided)
