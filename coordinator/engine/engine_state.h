@@ -66,8 +66,9 @@ struct attempt {
     const struct revision *revision; /* whose file it was given out with */
     const double *x;                 /* its point there; owned by the trial */
     uint32_t number;
-    uint64_t boot;    /* of the agent process it was given to */
-    int64_t start_ms; /* wall clock of the agent; 0: its start is not recorded */
+    uint64_t boot;      /* of the agent process it was given to */
+    int64_t start_ms;   /* wall clock of the agent; 0: its start is not recorded */
+    uint64_t node_ends; /* of its node when it started */
     bool started;
     bool suspect;          /* lease over: its trial is queued again */
     bool prefetch;         /* waits at the agent for one of its sweep to end */
@@ -129,8 +130,10 @@ struct node_failure {
     struct trial *trial;
     const struct agent *agent;
     uint32_t attempt;
+    uint64_t node_ends;     /* as in its attempt */
     bool is_before_success; /* on the node … */
-    bool is_nodes_fault;    /* … which was faulty until then */
+    bool is_cleared;        /* … of a trial that did not start earlier */
+    bool is_nodes_fault;    /* the node was faulty until a success */
     /* not recorded: */
     bool has_reported; /* its objective */
     enum move_wait wait;
@@ -143,6 +146,7 @@ struct compute_node {
     VEC(struct agent *) agents;
     VEC(struct node_failure) failures;       /* oldest first, one per trial */
     const struct compute_node *succeeded_on; /* one of those trials did; NULL: none */
+    uint64_t ends; /* of attempts; tells which of two started later */
     bool is_faulty;
     int64_t failed_ms; /* wall clock: its last failure or quarantine */
     uint32_t pool;     /* whose newest job ran on this node alone; 0: none */
@@ -150,9 +154,9 @@ struct compute_node {
     struct list_node watched_node; /* in engine.watched */
     struct mono probe_at;
     bool is_suspected;
-    bool awaits_job;        /* one of its failures does, and it idles meanwhile */
-    bool delays_sweep;      /* that job keeps a sweep from pausing or ending … */
-    struct mono give_up_at; /* … until then */
+    bool awaits_job;  /* one of its failures does, and it idles meanwhile */
+    int64_t delay_ms; /* that job keeps a sweep from pausing or ending so long … */
+    struct mono give_up_at; /* … until then, unless that is 0 */
     bool is_named;          /* in a warning that it may be faulty */
     uint32_t avoided_from;  /* the first job that should start elsewhere; 0: none … */
     struct mono submit_by;  /* … which is expected by then */

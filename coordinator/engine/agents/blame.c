@@ -25,13 +25,19 @@
  * are usually bad points, which grids put side by side. */
 #define IDLE_FAILURES 16u
 
-static size_t failures_in_a_row(const struct compute_node *node)
+enum order {
+    BY_START, /* enough for a suspicion */
+    BY_END    /* needed for a quarantine, which any success ends */
+};
+
+static size_t failures_in_a_row(const struct compute_node *node, enum order order)
 {
     size_t count = 0;
     for (size_t i = 0; i < node->failures.len; i++) {
         const struct node_failure *failure = &node->failures.ptr[i];
-        count +=
-            failure->is_before_success || trial_ran_old_program(failure->trial) ? 0 : 1;
+        bool is_past =
+            order == BY_START ? failure->is_cleared : failure->is_before_success;
+        count += is_past || trial_ran_old_program(failure->trial) ? 0 : 1;
     }
     return count;
 }
@@ -62,13 +68,18 @@ static struct node_activity activity_of(const struct compute_node *node)
 /* Bad points fail long before good ones finish, so each running trial offsets one. On a
  * new node only its first trials do, or the sweep would pause before it is suspected.
  */
-bool node_fails_often(const struct compute_node *node)
+static size_t failure_limit(const struct compute_node *node)
 {
     struct node_activity now = activity_of(node);
     size_t limit = now.is_proven
                        ? SUSPECT_FAILURES + now.running
                        : SUSPECT_FIRST_FAILURES + now.running - now.replacements;
-    return failures_in_a_row(node) >= min_u64(limit, NODE_FAILURES_MAX);
+    return min_u64(limit, NODE_FAILURES_MAX);
+}
+
+bool node_fails_often(const struct compute_node *node)
+{
+    return failures_in_a_row(node, BY_END) >= failure_limit(node);
 }
 
 /* ---- a second node ---- */
@@ -122,7 +133,7 @@ static bool keeps_trying(const struct engine *engine,
                          const struct sweep *sweep)
 {
     return !node->is_faulty && has_results(sweep) && activity_of(node).is_proven
-           && failures_in_a_row(node) < IDLE_FAILURES
+           && failures_in_a_row(node, BY_START) < IDLE_FAILURES
            && !is_out_of_trials(engine, sweep);
 }
 
@@ -211,14 +222,15 @@ static void limit_wait(const struct engine *engine,
                        struct compute_node *node,
                        const struct sweep *delayed)
 {
-    if (delayed != NULL && !node->delays_sweep) {
+    if (delayed == NULL) {
+        node->delay_ms = 0;
+    } else if (node->delay_ms == 0) {
         bool has_worked = !delayed->is_pause_deferred && has_results(delayed);
-        node->give_up_at =
-            mono_add_ms(engine->now, has_worked ? PROBE_INTERVAL_MS : JOB_WAIT_MS);
+        node->delay_ms = has_worked ? PROBE_INTERVAL_MS : JOB_WAIT_MS;
+        node->give_up_at = mono_add_ms(engine->now, node->delay_ms);
+    } else if (!mono_before(engine->now, node->give_up_at)) {
+        node->is_unavoidable = true;
     }
-    node->delays_sweep = delayed != NULL;
-    node->is_unavoidable |=
-        node->delays_sweep && !mono_before(engine->now, node->give_up_at);
 }
 
 /* Returns whether one of the node's failed trials runs, or will run, elsewhere. */
@@ -258,7 +270,8 @@ static bool review_failures(struct engine *engine, struct compute_node *node, bo
 
 void node_review(struct engine *engine, struct compute_node *node)
 {
-    bool fails_often = node->is_faulty || node_fails_often(node)
+    bool fails_often = node->is_faulty
+                       || failures_in_a_row(node, BY_START) >= failure_limit(node)
                        || has_failed_last_trials(engine, node);
     if (!fails_often) {
         node->avoided_from = 0;

@@ -91,15 +91,19 @@ static void forget_trial(struct engine *engine,
 }
 
 /* Failed trials still move if the node was faulty, or if nothing has succeeded in their
- * job, whose GPU may be broken. */
-static void clear_node(struct engine *engine, struct compute_node *node)
+ * job, whose GPU may be broken. Those that started after `started` stay in doubt, as a
+ * node often breaks only for new processes. */
+static void
+clear_node(struct engine *engine, struct compute_node *node, uint64_t started)
 {
     for (size_t i = node->failures.len; i-- > 0;) {
         struct node_failure *failure = &node->failures.ptr[i];
         failure->is_before_success = true;
+        failure->is_cleared |= failure->node_ends <= started;
         failure->is_nodes_fault |= node->is_faulty;
-        if (failure->trial->state != TRIAL_FAILED
-            || (failure->agent->proven && !failure->is_nodes_fault)) {
+        if (failure->is_cleared
+            && (failure->trial->state != TRIAL_FAILED
+                || (failure->agent->proven && !failure->is_nodes_fault))) {
             remove_failure(engine, node, i);
         }
     }
@@ -146,7 +150,7 @@ void node_add_agent(struct engine *engine,
             node->avoided_from > 0 && job->number >= node->avoided_from;
     }
     if (started->node == NULL) { /* it was restarted, perhaps after a repair */
-        clear_node(engine, node);
+        clear_node(engine, node, node->ends);
     }
 }
 
@@ -158,6 +162,7 @@ static void add_failure(struct engine *engine, const struct attempt *attempt)
     struct node_failure failure = { .trial = attempt->trial,
                                     .agent = attempt->agent,
                                     .attempt = attempt->number,
+                                    .node_ends = attempt->node_ends,
                                     .has_reported = attempt->seen.len > 0 };
     forget_trial(engine, node, attempt->trial);
     if (node->failures.len == NODE_FAILURES_MAX) {
@@ -182,7 +187,7 @@ static void note_success(struct engine *engine, const struct attempt *attempt)
         last[0] = attempt->agent;
     }
     attempt->agent->proven = true;
-    clear_node(engine, attempt->agent->node);
+    clear_node(engine, attempt->agent->node, attempt->node_ends);
 }
 
 void node_note_end(struct engine *engine,
@@ -194,6 +199,7 @@ void node_note_end(struct engine *engine,
     struct compute_node *node = attempt->agent->node;
     enum outcome outcome = outcome_of(attempt, ended);
     engine->review_at = engine->now;
+    node->ends++;
     if (outcome == OUTCOME_NONE) {
         return;
     }

@@ -44,18 +44,28 @@ bool agent_can_run(const struct engine *engine,
            && agent_lacks(engine, agent, sweep) == NULL;
 }
 
-bool others_can(const struct engine *engine,
-                const struct agent *agent,
-                const struct sweep *sweep)
+/* `avoided` may be NULL. */
+static bool others_can_outside(const struct engine *engine,
+                               const struct agent *agent,
+                               const struct compute_node *avoided,
+                               const struct sweep *sweep)
 {
     for (size_t i = 0; i < engine->leases.len; i++) {
         const struct agent *other =
             container_of(engine->leases.nodes[i], struct agent, lease_node);
-        if (other != agent && agent_can_run(engine, other, sweep)) {
+        if (other != agent && other->node != avoided
+            && agent_can_run(engine, other, sweep)) {
             return true;
         }
     }
     return false;
+}
+
+bool others_can(const struct engine *engine,
+                const struct agent *agent,
+                const struct sweep *sweep)
+{
+    return others_can_outside(engine, agent, NULL, sweep);
 }
 
 static bool has_attempt(const struct agent *agent, const struct sweep *sweep)
@@ -130,7 +140,10 @@ bool agent_rests(const struct engine *engine,
            || (agent->node->is_suspected && agent->node->awaits_job && !probe)
            || (agent->quarantined && !probe && has_excluded_agents(sweep))
            || (((agent_is_avoided(agent) && !probe) || lacks != NULL)
-               && others_can(engine, agent, sweep));
+               && others_can_outside(
+                   engine, agent,
+                   lacks == NULL && agent->node->is_suspected ? agent->node : NULL,
+                   sweep));
 }
 
 void engine_recall_waiting(struct engine *engine,

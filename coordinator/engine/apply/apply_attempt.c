@@ -135,6 +135,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     attempt->prefetch = assigned->prefetch;
     attempt->fresh = assigned->fresh;
     attempt->follows_failure = attempt->agent->is_failing;
+    attempt->node_ends = attempt->agent->node->ends; /* in case it never starts */
     attempt->stop_rung = -1;
     attempt->since = engine->now;
     size_t more = results_len(trial->sweep->gathers->spec) - 1;
@@ -167,6 +168,7 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
 {
     struct joined *joined = attempt->trial->joined;
     attempt->started = true;
+    attempt->node_ends = attempt->agent->node->ends;
     attempt->start_ms = started->time_ms;
     /* Whatever its agent says, a trial without a checkpoint directory starts anew. */
     attempt->trial->resumed = started->resumed && joined != NULL;

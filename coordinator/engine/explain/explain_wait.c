@@ -174,10 +174,13 @@ bool why_second_node(const struct asking *ask)
                                       : trial->awaits_move ? trial->failed_on
                                                            : NULL;
     if (node != NULL) {
+        AUTO_FREE char *limit = mem_printf(" up to %lld minutes",
+                                           (long long)(node->delay_ms / MS_PER_S / 60));
         because(ask, EXPLAIN_SECOND_NODE,
-                mem_printf("%s failed on %s; waiting for a second node, in case that "
+                mem_printf("%s failed on %s; waiting%s for a second node, in case that "
                            "one is faulty",
-                           trial != NULL ? "it" : "trials", node->name),
+                           trial != NULL ? "it" : "trials", node->name,
+                           node->delay_ms > 0 ? limit : ""),
                 mem_printf(
                     "if winnow failures %s shows a bug, use Ctrl-C or winnow pause %s",
                     ask->name, ask->name));

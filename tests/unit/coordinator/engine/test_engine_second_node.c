@@ -19,6 +19,7 @@ struct scenario {
     uint32_t ticks;      /* that a job takes to end one trial */
     bool reports;        /* a step before it fails */
     bool has_bug;        /* it fails on every node */
+    uint32_t slow_ticks; /* the first trial takes so long, and succeeds */
     uint32_t busy_ticks; /* until then, only the first job starts */
     uint32_t good_first,
         bad_points; /* the first node fails only so many, after those */
@@ -107,6 +108,13 @@ static void end_trial(struct cluster *c, uint32_t job)
     }
     struct attempt_key key = attempt_key_of(
         container_of(list_first(&agent->attempts), struct attempt, agent_node));
+    if (key.trial == 0 && c->is.slow_ticks > 0) {
+        rig_started(&c->rig, job, key, 1);
+        if (c->now >= c->is.slow_ticks) {
+            rig_whole(&c->rig, job, key, "acc", 1);
+        }
+        return;
+    }
     if ((c->node_of[job] != nodes[0] && !c->is.has_bug)
         || c->successes < c->is.good_first
         || (c->is.bad_points > 0 && c->failures == c->is.bad_points)) {
@@ -241,6 +249,22 @@ static void test_on_a_busy_cluster(void **state)
     }
 }
 
+static void test_an_older_trial_does_not_clear_a_node(void **state)
+{
+    UNUSED(state);
+    for (uint32_t i = 0; i < 3 * 40; i++) {
+        struct cluster c = { .is = { .jobs = 2 + i % 3,
+                                     .slots = 1,
+                                     .ticks = 1,
+                                     .points = 40,
+                                     .good_first = 5,
+                                     .slow_ticks = 1 + i / 3 } };
+        assert_int_equal(run(&c)->counts[TRIAL_FINISHED], 40);
+        assert_in_range(c.now, 0, MINUTE);
+        rig_fini(&c.rig);
+    }
+}
+
 static void test_a_small_sweep_names_the_node(void **state)
 {
     UNUSED(state);
@@ -262,6 +286,7 @@ int main(void)
         TEST(test_every_point_gets_its_result),
         TEST(test_a_bug_stops_the_sweep_soon),
         TEST(test_on_a_busy_cluster),
+        TEST(test_an_older_trial_does_not_clear_a_node),
         TEST(test_a_small_sweep_names_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
