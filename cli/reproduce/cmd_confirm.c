@@ -22,7 +22,8 @@
 #define IDENTICAL_RUNS                                                                 \
     "all runs of each trial gave the same value. If the program uses random "          \
     "numbers, its seed is fixed and this does not test luck: pass it "                 \
-    "$WINNOW_SEED, or in a sweep file {seed} if no parameter has that name"
+    "$WINNOW_SEED, or {seed} if no parameter has that name. With Optuna, create "      \
+    "generators inside the objective"
 
 /* Only a matrix has the first one. */
 static const struct output_column columns[] = {

@@ -257,7 +257,7 @@ def run_driver(option_words: list[str], argv: list[str], only_prepares: bool) ->
         driver.open_run()
     except OSError as error:
         if error.filename == argv[0] and shutil.which(argv[0]):
-            notify(f"'{argv[0]}' is no script in this directory; a launcher goes first, as in: "
+            notify(f"'{argv[0]}' is not a script here; a launcher goes first, as in: "
                    "uv run winnow optuna SCRIPT")
         else:
             notify(f"cannot open '{error.filename}': {error.strerror}")

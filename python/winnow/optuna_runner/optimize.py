@@ -52,7 +52,8 @@ _WARNINGS = {
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in its own process, so the script and "
                "other trials do not see that. Use trial.set_user_attr for results, and save "
-               "models under trial.number instead of keeping the best so far",
+               "models under trial.number instead of keeping the best so far. A random generator "
+               "repeats its numbers unless the objective creates it",
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
               "same time may get each other's results. Put trial.number in the name, or use "
               "--slots 1",
