@@ -32,15 +32,15 @@ def idle(lab):
 
 
 def nothing_that_would_not_finish(lab):
-    """Trials of about a second, an end after 4.5: the last one is not begun."""
-    endpoint = begin(lab, 8, 30)
-    agent = lab.agent(endpoint, "a", "--slots", "1", "--time", "4500ms")
+    """The first trial is the longest by far, so the others have time to spare."""
+    endpoint = begin(lab, "$(({x} == 1 ? 20 : 3))", 60)
+    agent = lab.agent(endpoint, "a", "--slots", "1", "--time", "10s")
     equal(agent.wait(), 0)
     assert "would not finish within" in agent.err(), agent.err()
     ends = [a["end"] for t in lab.json("trials") if t["attempts"]
             for a in lab.json("show", f"last/{t['number']}")["attempts_list"]
             if "start_time" in a]  # the others were given back before they began
-    assert 2 <= len(ends) <= 5 and set(ends) == {"exited"}, ends
+    assert 2 <= len(ends) <= 21 and set(ends) == {"exited"}, ends
 
 
 def longer_than_the_job(lab):
