@@ -556,6 +556,10 @@ static void on_timer(uv_timer_t *timer)
     bool more = false;
     for (size_t left = follower->len; left > 0 && follower->len > 0; left--) {
         struct follow *follow = next_in_turn(follower);
+        if (follow->number == 0 && follow->done == NULL) {
+            continue; /* without its pid, its event files would be taken for another's
+                       */
+        }
         bool rest = follow_look(follow);
         more |= rest;
         if (!rest && follow->done != NULL) {
