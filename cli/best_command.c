@@ -85,9 +85,9 @@ write_source(const struct opts *opts, struct look *look, json_t *trial, struct e
         output_say("large data is linked, so writing to it changes the original: %s",
                    json_text(copy, "linked"));
     }
-    output_say(
-        "wrote '%s' with the values of trial %lld; run it in the project directory:",
-        json_text(copy, "path"), (long long)json_int(trial, "number"));
+    output_say("wrote '%s' with the values of trial %lld; run this whole line in the "
+               "project directory, with the trials' environment active:",
+               json_text(copy, "path"), (long long)json_int(trial, "number"));
     json_copy_member(copy, "command", trial, "command");
     return ERR_OK;
 }
