@@ -119,7 +119,7 @@ void node_move_trials(struct engine *engine,
 const struct compute_node *sweep_only_node(const struct engine *engine,
                                            const struct sweep *sweep);
 /* Whether the sweep has several agents, and one still runs a trial that it got before
- * anything failed there. */
+ * anything failed there, or one of the sweep's first. */
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep);
 /* Whether trials on other nodes may yet show that its failure was not its own. */
 bool may_be_the_nodes_fault(const struct engine *engine, const struct trial *trial);

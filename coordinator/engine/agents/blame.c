@@ -329,6 +329,15 @@ const struct compute_node *sweep_only_node(const struct engine *engine,
     return NULL;
 }
 
+/* Of its agent or of its sweep. */
+static bool is_among_first(const struct attempt *attempt)
+{
+    const struct trial *trial = attempt->trial;
+    return !attempt->follows_failure
+           || (attempt->number == 1
+               && trial->number < trial->sweep->spec->budget.failures_first);
+}
+
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep)
 {
     size_t agents = 0;
@@ -346,7 +355,7 @@ bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sw
                 container_of(link, struct attempt, agent_node);
             found = found
                     || (attempt->trial->sweep == sweep && !attempt->suspect
-                        && !attempt->follows_failure);
+                        && is_among_first(attempt));
         }
     }
     return found && (agents > 1 || has_pool);

@@ -16,11 +16,11 @@ enum {
 
 struct scenario {
     uint32_t jobs, slots, points;
-    uint32_t ticks;      /* that a job takes to end one trial */
-    bool reports;        /* a step before it fails */
-    bool has_bug;        /* it fails on every node */
-    uint32_t slow_ticks; /* the first trial takes so long, and succeeds */
-    uint32_t busy_ticks; /* until then, only the first job starts */
+    uint32_t ticks;                  /* that a job takes to end one trial */
+    bool reports;                    /* a step before it fails */
+    bool has_bug;                    /* it fails on every node */
+    uint32_t slow_trial, slow_ticks; /* that trial takes so long, and succeeds */
+    uint32_t busy_ticks;             /* until then, only the first job starts */
     uint32_t good_first,
         bad_points; /* the first node fails only so many, after those */
 };
@@ -108,7 +108,7 @@ static void end_trial(struct cluster *c, uint32_t job)
     }
     struct attempt_key key = attempt_key_of(
         container_of(list_first(&agent->attempts), struct attempt, agent_node));
-    if (key.trial == 0 && c->is.slow_ticks > 0) {
+    if (key.trial == c->is.slow_trial && c->is.slow_ticks > 0) {
         rig_started(&c->rig, job, key, 1);
         if (c->now >= c->is.slow_ticks) {
             rig_whole(&c->rig, job, key, "acc", 1);
@@ -265,6 +265,20 @@ static void test_an_older_trial_does_not_clear_a_node(void **state)
     }
 }
 
+static void test_the_first_trials_are_awaited_before_a_pause(void **state)
+{
+    UNUSED(state);
+    struct cluster c = { .is = { .jobs = 2,
+                                 .slots = 1,
+                                 .ticks = 1,
+                                 .points = 8,
+                                 .has_bug = true,
+                                 .slow_trial = 2,
+                                 .slow_ticks = MINUTE } };
+    assert_int_equal(run(&c)->counts[TRIAL_FINISHED], 1);
+    rig_fini(&c.rig);
+}
+
 static void test_a_small_sweep_names_the_node(void **state)
 {
     UNUSED(state);
@@ -287,6 +301,7 @@ int main(void)
         TEST(test_a_bug_stops_the_sweep_soon),
         TEST(test_on_a_busy_cluster),
         TEST(test_an_older_trial_does_not_clear_a_node),
+        TEST(test_the_first_trials_are_awaited_before_a_pause),
         TEST(test_a_small_sweep_names_the_node),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
