@@ -153,7 +153,7 @@ def copy_project(command: str, target: Path, root: Path, config: str) -> dict[st
     target.parent.mkdir(parents=True, exist_ok=True)
     linked = write_tree(root, target, {root / config: b""}, {})
     (target / config).unlink()
-    if roots := import_roots(root, command):  # the original's modules would read the original's config
+    if roots := import_roots(root, command):  # the original's modules would read its config
         command = f"export {python_path([target / place for place in roots])} && {command}"
     return {"path": str(target), "command": f"(cd {shlex.quote(str(target))} && {command})",
             "config": str(target / config), "linked": ", ".join(linked)}
