@@ -455,6 +455,7 @@ static void agent_free(struct agent *agent)
     mem_free(agent->packed);
     mem_free(agent->agent_id);
     mem_free(agent->work_dir);
+    mem_free(agent->shared_dir);
     mem_free(agent->helper_path);
     preparer_fini(&agent->preparer);
     mem_free(agent);
@@ -595,6 +596,7 @@ static enum err_code core_make(struct agent *agent,
     struct identity identity;
     if (config->access_dir != NULL) {
         identity_resume(agent->work_dir, config->access_dir);
+        agent->shared_dir = identity_own_dir(config->access_dir);
     }
     enum err_code code = identity_open(agent->work_dir, config->key_name, host,
                                        config->in_place, &identity, err);

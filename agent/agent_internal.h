@@ -167,6 +167,7 @@ struct agent {
     const struct trial_observer *observer; /* NULL: none */
 
     char *work_dir;
+    char *shared_dir;  /* the absolute access_dir, if it is its user's own; or NULL */
     char *helper_path; /* of winnow-trial */
     char *agent_id;
     char *socket_path;

@@ -42,6 +42,7 @@ struct taking {
     struct capture capture;
     json_t *pins; /* of the declared outputs; NULL: they were not taken */
     struct err outputs_err;
+    const char *home_staging; /* among those of `capture`; NULL: none */
     bool keeps_checkpoint;
     struct work_files work_files;
     struct trial_writes writes;
@@ -73,7 +74,7 @@ static void take_rest_of_model(const struct trial *trial,
     }
     AUTO_FREE char *file = fsx_path_join(trial->launch.work_dir, mlmodel);
     if (wrote && fsx_exists(file)) {
-        struct capture_filter filter = { &pattern, 1, trial->since, true };
+        struct capture_filter filter = { &pattern, 1, trial->since, .older = true };
         capture_matching(capture, trial->launch.work_dir, &filter);
     }
 }
@@ -86,7 +87,8 @@ static void take_what_is_left(const struct trial *trial, struct capture *capture
         mem_alloc_array(spec->artifacts_len, sizeof *patterns);
     struct capture_filter filter = { .patterns = patterns,
                                      .patterns_len = spec->artifacts_len,
-                                     .since = trial->since };
+                                     .since = trial->since,
+                                     .may_move = trial->project != NULL };
     for (size_t i = 0; i < spec->artifacts_len; i++) {
         patterns[i] = spec->artifacts[i].path;
     }
@@ -114,9 +116,11 @@ static void take_outputs(struct taking *taking)
     }
 }
 
+/* An observed trial is a test run, whose home is discarded. */
 static bool keeps_work_files(const struct trial *trial)
 {
-    return trial->project != NULL && trial->sweep->kept_bytes > 0;
+    return trial->project != NULL && trial->sweep->keeps_work_files
+           && trial->agent->observer == NULL;
 }
 
 static void taking_run(uv_work_t *work)
@@ -252,6 +256,21 @@ static void report_work_files(struct trial *trial, const struct work_files *file
     }
 }
 
+/* If this agent disappears, the user can still find the files. */
+static void report_staging(const struct taking *taking)
+{
+    const char *dir = taking->capture.staged_in;
+    if (dir == NULL || dir == taking->home_staging) {
+        return;
+    }
+    AUTO_FREE char *path = dir[0] == '/' ? mem_strdup(dir)
+                                         : agent_path(taking->trial->agent, STAGING_DIR,
+                                                      taking->trial->name);
+    AUTO_FREE char *place = mem_printf(
+        "%s:%s", agent_core_identity(taking->trial->agent->core)->host, path);
+    trial_set_tag(taking->trial, TAG_FILES_STAGED, place);
+}
+
 /* Reports the outputs' pins after their files, or else fails the attempt. */
 static void report_outputs(struct taking *taking)
 {
@@ -321,6 +340,7 @@ static void taking_done(uv_work_t *work, int status)
     if (!trial->abandoned) {
         hand_over(taking);
         report_work_files(trial, &taking->work_files);
+        report_staging(taking);
         if (at_end) {
             shared_files_report(trial, &taking->writes, &taking->capture);
         }
@@ -342,6 +362,23 @@ static void taking_done(uv_work_t *work, int status)
     }
 }
 
+/* Paths from the depot stay valid when a home is moved or copied. */
+static void choose_staging(struct taking *taking)
+{
+    const struct trial *trial = taking->trial;
+    const struct agent *agent = trial->agent;
+    const char *const roots[] = { agent->preparer.in_place ? "../../.."
+                                                           : agent->shared_dir,
+                                  "../..", trial->sweep->checkpoint_path };
+    for (size_t i = 0; i < ARRAY_LEN(roots); i++) {
+        if (roots[i] != NULL) {
+            vec_push(&taking->capture.staging,
+                     mem_printf("%s/" STAGING_DIR "/%s", roots[i], trial->name));
+        }
+    }
+    taking->home_staging = roots[0] != NULL ? taking->capture.staging.ptr[0] : NULL;
+}
+
 static void taking_start(struct taking *taking)
 {
     struct agent *agent = taking->trial->agent;
@@ -350,6 +387,9 @@ static void taking_start(struct taking *taking)
     size_t taken = taking->trial->files_taken;
     taking->capture.files_max =
         taken < ARTIFACTS_PER_ATTEMPT_MAX ? ARTIFACTS_PER_ATTEMPT_MAX - taken : 0;
+    if (taking->as == NULL && taking->trial->sweep->stages_files) {
+        choose_staging(taking);
+    }
     taking->trial->takings++;
     int rc = uv_queue_work(agent->loop, &taking->work, taking_run, taking_done);
     ASSERT(rc == 0);

@@ -22,6 +22,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/depot.h"
 #include "base/glob.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -30,7 +31,9 @@
 #include "base/sys/beneath.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/read_at.h"
 #include "core/entry.h"
+#include "core/work_files.h"
 #include "package/package.h"
 #include "package/show.h"
 
@@ -112,39 +115,34 @@ static bool is_cancelled(const struct capture *c)
     return c->cancelled != NULL && atomic_load(c->cancelled);
 }
 
-/* Hashes what `from` holds; copies it to `to` unless that is -1. */
-static enum err_code hash_copy(
-    const struct capture *c, int from, int to, struct captured *file, struct err *err)
+static bool is_for_staging(const struct capture *c, const struct stat *status)
+{
+    return c->staging.len > 0 && status->st_size >= STAGED_BYTES_MIN;
+}
+
+/* Adds all of `from` to the sum, or without one writes it to `to`. */
+static enum err_code read_into(
+    const struct capture *c, int from, int to, struct blob_sum *sum, struct err *err)
 {
     AUTO_FREE char *chunk = mem_alloc(CHUNK_BYTES);
-    struct blob_sum *sum = blob_sum_create();
-    enum err_code code = ERR_OK;
-    file->size = 0;
-    for (;;) {
-        ssize_t n = pread(from, chunk, CHUNK_BYTES, (off_t)file->size);
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
+    for (uint64_t done = 0;;) {
+        ssize_t n = read_some_at(from, chunk, CHUNK_BYTES, done);
         if (n <= 0) {
-            code = n == 0 ? ERR_OK : err_set_errno(err, errno, "cannot be read");
-            break;
+            return n == 0 ? ERR_OK : err_set_errno(err, errno, "cannot be read");
         }
-        file->size += (uint64_t)n;
-        blob_sum_add(sum, chunk, (size_t)n);
-        code = to >= 0 ? fsx_write_all(to, chunk, (size_t)n, err) : ERR_OK;
-        if (code == ERR_OK && is_cancelled(c)) {
-            code = err_set(err, ERR_CLOSED, "was not stored: the agent is exiting");
-        } else if (code == ERR_OK && to >= 0 && file->size > c->room) {
-            code = err_set(err, ERR_FULL,
+        done += (uint64_t)n;
+        if (is_cancelled(c)) {
+            return err_set(err, ERR_CLOSED, "was not stored: the agent is exiting");
+        }
+        if (sum != NULL) {
+            blob_sum_add(sum, chunk, (size_t)n);
+        } else if (done > c->room) {
+            return err_set(err, ERR_FULL,
                            "exceeds the agent's storage limit for artifacts");
-        }
-        if (code != ERR_OK) {
-            break;
+        } else if (fsx_write_all(to, chunk, (size_t)n, err) != ERR_OK) {
+            return err->code;
         }
     }
-    blob_sum_end(sum, &file->hash);
-    blob_sum_destroy(sum);
-    return code;
 }
 
 static bool is_unchanged(const struct stat *a, const struct stat *b)
@@ -169,8 +167,7 @@ copy_once(const struct capture *c, int from, struct captured *file, struct err *
     if (to < 0) {
         return err_set_errno(err, errno, "cannot be stored");
     }
-    return ioctl(to, FICLONE, from) == 0 ? hash_copy(c, to, -1, file, err)
-                                         : hash_copy(c, from, to, file, err);
+    return ioctl(to, FICLONE, from) == 0 ? ERR_OK : read_into(c, from, to, NULL, err);
 }
 
 /* Copies until it is the same before and after. */
@@ -202,7 +199,7 @@ copy_steady(struct capture *c, int from, struct captured *file, struct err *err)
 static void captured_fini(struct captured *file)
 {
     if (file->kept != NULL) {
-        unlink(file->kept);
+        depot_unlink(file->kept);
     }
     mem_free(file->kept);
     mem_free(file->path);
@@ -220,7 +217,7 @@ static void file_add(struct capture *c,
         return;
     }
     map_str_set(&c->names, str_from(file->path), NULL);
-    c->room -= file->size < c->room ? file->size : c->room;
+
     vec_push(&c->files, *file);
 }
 
@@ -232,11 +229,60 @@ static struct captured file_named(struct capture *c, const char *path)
     };
 }
 
+/* Gives the file a name in the first staging directory on its file system. */
+static bool
+stage_file(struct capture *c, const char *from, bool moves, struct captured *file)
+{
+    for (size_t i = 0; i < c->staging.len; i++) {
+        AUTO_FREE char *target = fsx_path_join(c->staging.ptr[i], file->path);
+        AUTO_FREE char *to =
+            target[0] == '/' ? mem_strdup(target) : fsx_path_join(c->dir, target);
+        AUTO_FREE char *parent = mem_strndup(to, (size_t)(text_base_name(to) - to) - 1);
+        AUTO_FREE char *entry = mem_printf("%s.staged", file->kept);
+        if (symlink(target, entry) == 0 && fsx_mkdirs(parent, 0700, NULL) == ERR_OK
+            && (moves ? rename(from, to)
+                      : linkat(AT_FDCWD, from, AT_FDCWD, to, AT_SYMLINK_FOLLOW))
+                   == 0) {
+            mem_free(file->kept);
+            file->kept = mem_take(&entry);
+            file->hash = blob_hash_provisional();
+            c->staged_in =
+                i > 0 || c->staged_in == NULL ? c->staging.ptr[i] : c->staged_in;
+            return true;
+        }
+        depot_unlink(entry);
+    }
+    return false;
+}
+
+/* The file has arrived in c->dir. */
+static enum err_code
+stage_or_hash(struct capture *c, struct captured *file, struct err *err)
+{
+    struct stat status = { 0 };
+    AUTO_FD int fd = open(file->kept, OPEN_FILE | O_NOFOLLOW);
+    if (fd < 0 || fstat(fd, &status) != 0) {
+        return err_set_errno(err, errno, "cannot be read");
+    }
+    file->size = (uint64_t)status.st_size;
+    file->time_ms = file->time_ms != 0 ? file->time_ms : changed_ms(&status);
+    if (is_for_staging(c, &status) && stage_file(c, file->kept, true, file)) {
+        return ERR_OK;
+    }
+    struct blob_sum *sum = blob_sum_create();
+    enum err_code code = read_into(c, fd, -1, sum, err);
+    blob_sum_end(sum, &file->hash);
+    blob_sum_destroy(sum);
+    return code;
+}
+
 static void file_copy(struct capture *c, int fd, const char *path)
 {
     struct captured file = file_named(c, path);
     struct err err = { 0 };
     enum err_code code = copy_steady(c, fd, &file, &err);
+    code = code == ERR_OK ? stage_or_hash(c, &file, &err) : code;
+    c->room -= file.size < c->room ? file.size : c->room;
     file_add(c, &file, code, &err);
 }
 
@@ -245,19 +291,13 @@ static bool file_move(struct capture *c, int root, const char *below, const char
 {
     struct captured file = file_named(c, path);
     struct err err = { 0 };
-    struct stat status = { 0 };
     if (renameat(root, below, AT_FDCWD, file.kept) != 0) {
         mem_free(mem_take(&file.kept));
         captured_fini(&file);
         return false;
     }
     IGNORE_ERR(chmod(file.kept, 0600), "then opening says why");
-    AUTO_FD int fd = open(file.kept, OPEN_FILE | O_NOFOLLOW);
-    enum err_code code = fd >= 0 && fstat(fd, &status) == 0
-                             ? hash_copy(c, fd, -1, &file, &err)
-                             : err_set_errno(&err, errno, "cannot be read");
-    file.time_ms = code == ERR_OK ? changed_ms(&status) : 0;
-    file_add(c, &file, code, &err);
+    file_add(c, &file, stage_or_hash(c, &file, &err), &err);
     return true;
 }
 
@@ -455,9 +495,12 @@ void capture_matching(struct capture *capture,
                       const struct capture_filter *filter)
 {
     AUTO_FD int root = open(folder, OPEN_DIR);
-    struct tree tree = {
-        .capture = capture, .root = root, .path = folder, .as = "", .filter = filter
-    };
+    struct tree tree = { .capture = capture,
+                         .root = root,
+                         .path = folder,
+                         .as = "",
+                         .filter = filter,
+                         .own = filter->may_move };
     if (root >= 0) {
         take_tree(&tree);
         finish(capture);
@@ -495,6 +538,22 @@ void capture_open(struct capture *capture, int fd, const char *as)
     finish(capture);
 }
 
+void capture_shared(struct capture *capture, int fd, const char *as)
+{
+    AUTO_FREE char *from = mem_printf("/proc/self/fd/%d", fd);
+    struct captured file = file_named(capture, as);
+    struct stat status;
+    if (fstat(fd, &status) == 0 && is_for_staging(capture, &status)
+        && stage_file(capture, from, false, &file)) {
+        file.size = (uint64_t)status.st_size;
+        file.time_ms = changed_ms(&status);
+        file_add(capture, &file, ERR_OK, NULL);
+    } else {
+        captured_fini(&file);
+        capture_open(capture, fd, as);
+    }
+}
+
 void capture_own(struct capture *capture, const char *path, const char *as)
 {
     if (has_place(capture, as) && !file_move(capture, AT_FDCWD, path, as)) {
@@ -525,6 +584,7 @@ enum err_code capture_hashed(struct capture *capture,
         captured_fini(&named);
         return code;
     }
+    capture->room -= named.size;
     file_add(capture, &named, ERR_OK, err);
     return ERR_OK;
 }
@@ -549,5 +609,6 @@ void capture_fini(struct capture *capture)
 {
     vec_fini_all(&capture->files, captured_fini);
     map_str_fini(&capture->names);
+    vec_destroy_all(&capture->staging, mem_free);
     strbuf_fini(&capture->said);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* capture.h – takes over files that an attempt leaves: their bytes come to lie in a
- * folder of the agent's, where nobody changes them, and get their hash.
+ * folder of the agent's, where nobody changes them, and get their hash. Large ones
+ * may be staged instead (core/work_files.h), which does not read them.
  *
  * Blocking; any thread, one at a time for a capture. Names and contents are the trial's
  * and may be anything. What is not taken is said in words, and nothing of it fails. */
@@ -37,6 +38,10 @@ struct capture {
     size_t left_out;
     struct err no_space; /* names the first file that was left out for lack of space */
     size_t made;         /* files begun in dir */
+    /* Staging directories in order of preference, absolute or relative to `dir`; owned.
+     * Without any, all files are hashed. */
+    VEC(char *) staging;
+    const char *staged_in; /* the least preferred one that was used; NULL: none */
 };
 
 /* Which files of a folder count. */
@@ -45,6 +50,7 @@ struct capture_filter {
     size_t patterns_len;
     struct timespec since; /* changed then or later, by the clock of the system */
     bool older;            /* take the files changed before `since` instead */
+    bool may_move;         /* the directory is a working copy */
 };
 
 void capture_init(struct capture *capture,
@@ -61,7 +67,7 @@ void capture_fini(struct capture *capture);
  * moved where possible. */
 void capture_folder(struct capture *capture, const char *folder);
 
-/* What the filter names below the folder; copies, the folder is others' too. */
+/* What the filter names below the folder. */
 void capture_matching(struct capture *capture,
                       const char *folder,
                       const struct capture_filter *filter);
@@ -69,6 +75,10 @@ void capture_matching(struct capture *capture,
 /* A file, or a folder with everything below, open for reading, under the name `as`
  * (which may be "" for a folder). It may change meanwhile. */
 void capture_open(struct capture *capture, int fd, const char *as);
+
+/* An open file that stays where it is, and that nobody changes while it has several
+ * names. A large one is staged as a hard link. */
+void capture_shared(struct capture *capture, int fd, const char *as);
 
 /* A file of the agent's own, which is moved, under the name `as`. */
 void capture_own(struct capture *capture, const char *path, const char *as);

@@ -8,6 +8,7 @@
 #include "agent/checkpoint.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -22,6 +23,8 @@
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
 #include "base/sys/remove_later.h"
+#include "base/sys/walk.h"
+#include "core/work_files.h"
 
 /* Of folders that are being removed. */
 #define GONE_PREFIX ".gone-"
@@ -145,6 +148,30 @@ enum err_code checkpoint_take(struct agent *agent,
     }
     checkpoint_out->dir = mem_take(&dir);
     return ERR_OK;
+}
+
+enum err_code checkpoint_unshare(const char *dir, struct err *err)
+{
+    AUTO_FREE char *copy = mem_printf("%s.copy", dir);
+    AUTO_WALK struct walk walk = walk_open(dir);
+    enum err_code code = ERR_OK;
+    while (code == ERR_OK && walk_next(&walk)) {
+        const struct stat *status = &walk.status;
+        if (!S_ISREG(status->st_mode) || status->st_nlink == 1
+            || status->st_size < STAGED_BYTES_MIN) {
+            continue;
+        }
+        const struct timespec times[] = { status->st_atim, status->st_mtim };
+        unlink(copy);
+        code = fsx_copy_file(walk.path, copy, err);
+        if (code == ERR_OK
+            && (utimensat(AT_FDCWD, copy, times, 0) != 0
+                || rename(copy, walk.path) != 0)) {
+            code = err_set_errno(err, errno, "cannot replace '%s'", walk.path);
+        }
+    }
+    unlink(copy);
+    return code;
 }
 
 /* ---- changes ---- */

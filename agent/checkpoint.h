@@ -78,4 +78,8 @@ void checkpoints_each(struct agent *agent, checkpoint_fn fn);
 /* At start: removes what is too old, and what a removal left behind. */
 void checkpoint_clean(struct agent *agent);
 
+/* Replaces hard links to stored files by copies, which a resumed program may overwrite.
+ * Blocking; any thread. */
+enum err_code checkpoint_unshare(const char *dir, struct err *err) MUST_USE;
+
 #endif

@@ -9,6 +9,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -21,6 +22,8 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
+#include "base/text.h"
+#include "core/work_files.h"
 
 #define NEW_NAME "new"
 /* Part of the disk's free space that is left to others: one in so many. */
@@ -62,10 +65,10 @@ scan_folder(struct depot *depot, const char *folder, depot_found_fn found, void 
         struct blob_hash hash;
         if (blob_hash_parse(str_from(dir.name), &hash)) {
             AUTO_FREE char *file = fsx_path_join(path, dir.name);
-            uint64_t size = size_of(file);
-            depot->bytes += size;
+            struct stat status;
+            depot->bytes += size_of(file);
             file_note(depot, &hash);
-            found(ctx, &hash, size);
+            found(ctx, &hash, stat(file, &status) == 0 ? (uint64_t)status.st_size : 0);
         }
     }
 }
@@ -80,6 +83,34 @@ static void scan(struct depot *depot, depot_found_fn found, void *ctx)
     }
 }
 
+void depot_unlink(const char *path)
+{
+    char target[PATH_MAX] = "";
+    if (readlink(path, target, sizeof target - 1) > 0) {
+        int dir_len = target[0] == '/' ? 0 : (int)(text_base_name(path) - path);
+        AUTO_FREE char *staged = mem_printf("%.*s%s", dir_len, path, target);
+        fsx_remove_with_parents(staged, STAGING_DIR);
+    }
+    unlink(path);
+}
+
+bool depot_has_unfinished(const char *dir)
+{
+    AUTO_FREE char *new_dir = fsx_path_join(dir, NEW_NAME);
+    return dir_has_entries(new_dir);
+}
+
+void depot_remove_unfinished(const char *dir)
+{
+    AUTO_FREE char *new_dir = fsx_path_join(dir, NEW_NAME);
+    AUTO_DIR struct dir entries = dir_open(new_dir);
+    while (dir_next(&entries)) {
+        AUTO_FREE char *path = fsx_path_join(new_dir, entries.name);
+        depot_unlink(path);
+        IGNORE_ERR(fsx_remove_tree(path, NULL), "it only takes space");
+    }
+}
+
 enum err_code depot_open(const char *dir,
                          uint64_t bytes_max,
                          depot_found_fn found,
@@ -91,10 +122,8 @@ enum err_code depot_open(const char *dir,
     depot->dir = mem_strdup(dir);
     depot->new_dir = fsx_path_join(dir, NEW_NAME);
     depot->bytes_max = bytes_max;
-    enum err_code code = fsx_remove_tree(depot->new_dir, err);
-    if (code == ERR_OK) {
-        code = fsx_mkdirs(depot->new_dir, 0700, err);
-    }
+    depot_remove_unfinished(dir);
+    enum err_code code = fsx_mkdirs(depot->new_dir, 0700, err);
     if (code != ERR_OK) {
         depot_close(depot);
         return code;
@@ -189,9 +218,8 @@ void depot_drop(struct depot *depot, const struct blob_hash *hash)
     AUTO_FREE char *path = blob_path(depot->dir, hash);
     uint64_t size = size_of(path);
     mem_free(map_str_del(&depot->files, str_from(hash->hex)));
-    if (unlink(path) == 0) {
-        depot->bytes -= size < depot->bytes ? size : depot->bytes;
-    }
+    depot_unlink(path);
+    depot->bytes -= size < depot->bytes ? size : depot->bytes;
 }
 
 void depot_each(const struct depot *depot, uint64_t after, depot_file_fn fn, void *ctx)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* depot.h – bytes of files that the coordinator does not have yet, by their hash, in a
  * folder of the agent. They outlive the agent; the folder itself says what is there.
+ * A staged file (core/work_files.h) is there as a symbolic link.
  * Blocking; one thread, but for the folder of depot_new_dir. */
 #ifndef AGENT_DEPOT_H
 #define AGENT_DEPOT_H
@@ -12,6 +13,8 @@
 #include "base/compiler.h"
 #include "base/err.h"
 #include "package/blob.h"
+
+#define DEPOT_NAME "depot" /* in the work directory */
 
 struct depot;
 
@@ -57,5 +60,11 @@ uint64_t depot_newest(const struct depot *depot);
 
 /* Makes its folders again, after somebody removed them with the files. */
 enum err_code depot_renew(struct depot *depot, struct err *err) MUST_USE;
+
+/* Removes an entry, and the staged file that it links to. */
+void depot_unlink(const char *path);
+/* Files in the depot `dir` that a killed agent had not reported yet. */
+bool depot_has_unfinished(const char *dir);
+void depot_remove_unfinished(const char *dir);
 
 #endif

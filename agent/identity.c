@@ -459,3 +459,13 @@ identity_set_home(const char *work_dir, const char *home_id, struct err *err)
     AUTO_FREE char *path = fsx_path_join(work_dir, "home");
     return fsx_write_atomic(path, home_id, strlen(home_id), 0600, err);
 }
+
+char *identity_own_dir(const char *dir)
+{
+    struct stat status;
+    char *real = NULL;
+    return stat(dir, &status) == 0 && status.st_uid == geteuid()
+                   && fsx_real_path(dir, &real, NULL) == ERR_OK
+               ? real
+               : NULL;
+}

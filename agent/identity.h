@@ -78,4 +78,7 @@ enum err_code identity_set_id(const char *work_dir,
 enum err_code
 identity_set_home(const char *work_dir, const char *home_id, struct err *err) MUST_USE;
 
+/* The real path of a directory that belongs to this user (owned), or NULL. */
+char *identity_own_dir(const char *dir) MUST_USE;
+
 #endif

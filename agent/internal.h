@@ -228,7 +228,7 @@ struct work_files {
 
 /* Whether its checkpoint is to be kept. On the loop's thread, after the attempt. */
 bool work_files_need_checkpoint(const struct trial *trial);
-/* Copies the files, because another attempt may still resume from them. */
+/* Leaves the files, because another attempt may still resume from them. */
 void work_files_take_checkpoint(const struct trial *trial,
                                 struct capture *capture,
                                 struct work_files *result);

@@ -147,6 +147,11 @@ static enum err_code copy_file(struct job *job, const struct file_copy *copy)
                    ? ERR_OK
                    : err_set_errno(&job->err, errno, "cannot read '%s'", copy->path);
     }
+    if (linkat(AT_FDCWD, copy->path, AT_FDCWD, path, AT_SYMLINK_FOLLOW) == 0) {
+        return fsync(from) == 0
+                   ? fsx_sync_parent(path, &job->err)
+                   : err_set_errno(&job->err, errno, "cannot write '%s'", path);
+    }
     if (temp_open(temp, &file, &job->err) != ERR_OK) {
         return job->err.code;
     }

@@ -130,7 +130,7 @@ static void on_blob_found(void *ctx, const struct blob_hash *hash, uint64_t size
 static enum err_code
 depot_restore(struct agent *agent, uint64_t bytes_max, struct err *err)
 {
-    AUTO_FREE char *path = fsx_path_join(agent->work_dir, "depot");
+    AUTO_FREE char *path = fsx_path_join(agent->work_dir, DEPOT_NAME);
     return depot_open(path, bytes_max > 0 ? bytes_max : DEPOT_BYTES_DEFAULT,
                       on_blob_found, agent, &agent->depot, err);
 }

@@ -531,6 +531,10 @@ static void copy_run(uv_work_t *work)
     if (trial->data != NULL && trial->copy_err.code == ERR_OK) {
         IGNORE_ERR(trial_data_ready(trial, &trial->copy_err), "likewise");
     }
+    if (trial->resumed && trial->copy_err.code == ERR_OK) {
+        IGNORE_ERR(checkpoint_unshare(trial->checkpoint_dir, &trial->copy_err),
+                   "likewise");
+    }
     artifacts_settle(trial);
 }
 
@@ -590,7 +594,7 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
         return;
     }
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
-    if (!is_made || trial->inputs != NULL || trial->data != NULL
+    if (!is_made || trial->resumed || trial->inputs != NULL || trial->data != NULL
         || trial->sweep->spec->artifacts_len > 0) {
         trial->copying = true;
         trial->copy_err = (struct err){ 0 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work_files.c – finds an attempt's files in its working copy and its checkpoint
- * directory, and captures the newest that fit. No link that leaves them is followed. */
+ * directory, and captures them. No link that leaves them is followed. */
 #include "agent/internal.h"
 
 #include <fcntl.h>
@@ -26,9 +26,10 @@
 #define OPEN_FILE       (O_RDONLY | O_NONBLOCK | O_CLOEXEC)
 
 struct found {
-    char *path; /* relative to the directory */
-    char *name; /* among the artifacts */
-    struct stat status;
+    char *path;         /* relative to the directory */
+    char *name;         /* among the artifacts */
+    struct stat status; /* of its target, if it is a link */
+    bool is_link;
 };
 
 struct search {
@@ -59,6 +60,31 @@ is_declared(const struct sweep_spec *spec, const char *from_top, bool is_dir)
     return found;
 }
 
+/* Takes regular files, and links to them such as `last.ckpt`. */
+static void add_found(struct search *search, const struct walk *walk, const char *name)
+{
+    const char *path = walk->path + strlen(search->dir) + 1;
+    struct found file = { .status = walk->status,
+                          .is_link = S_ISLNK(walk->status.st_mode) };
+    if (file.is_link) {
+        AUTO_FD int fd = beneath_open(search->fd, path, OPEN_FILE);
+        IGNORE_ERR(fstat(fd, &file.status), "then it is left out as a link");
+    }
+    if (S_ISREG(file.status.st_mode)) {
+        file.path = mem_strdup(path);
+        file.name = mem_strdup(name);
+        vec_push(&search->files, file);
+    }
+}
+
+/* A hidden file in a subdirectory may be part of a model, as `.metadata` is in
+ * PyTorch's distributed checkpoints. */
+static bool is_incidental(const struct walk *walk)
+{
+    bool is_dir = S_ISDIR(walk->status.st_mode);
+    return (is_dir || walk->depth == 0) && entry_is_incidental(walk->path, is_dir);
+}
+
 /* Searches `dir`, except for the directory `searched` in it. */
 static void find_below(struct search *search,
                        const char *dir,
@@ -70,14 +96,11 @@ static void find_below(struct search *search,
     while (walk_next(&walk)) {
         bool is_dir = S_ISDIR(walk.status.st_mode);
         AUTO_FREE char *name = mem_printf("%s%s", prefix, walk.relative);
-        if (strcmp(walk.path, searched) == 0 || entry_is_incidental(walk.path, is_dir)
+        if (strcmp(walk.path, searched) == 0 || is_incidental(&walk)
             || (prefix[0] == '\0' && is_declared(trial->sweep->spec, name, is_dir))) {
             walk_prune(&walk);
-        } else if (S_ISREG(walk.status.st_mode)
-                   && !work_copy_has_original(trial->project, name)) {
-            struct found file = { mem_strdup(walk.path + strlen(search->dir) + 1),
-                                  mem_take(&name), walk.status };
-            vec_push(&search->files, file);
+        } else if (!is_dir && !work_copy_has_original(trial->project, name)) {
+            add_found(search, &walk, name);
         }
     }
 }
@@ -98,32 +121,38 @@ static void find_files(struct search *search)
     }
 }
 
-/* Frameworks need their hidden files, such as `.metadata`, and links such as
- * `last.ckpt`. */
 static void find_checkpoint_files(struct search *search)
 {
     AUTO_WALK struct walk walk = walk_open(search->dir);
     while (walk_next(&walk)) {
-        struct found file = { .status = walk.status };
-        if (S_ISLNK(walk.status.st_mode)) {
-            AUTO_FD int fd = beneath_open(search->fd, walk.relative, OPEN_FILE);
-            IGNORE_ERR(fstat(fd, &file.status), "then it is left out as a link");
-        }
-        if (S_ISREG(file.status.st_mode)) {
-            file.path = mem_strdup(walk.relative);
-            file.name = mem_strdup(walk.relative);
-            vec_push(&search->files, file);
-        }
+        add_found(search, &walk, walk.relative);
     }
 }
 
-static int newest_first(const void *a, const void *b)
+/* Links come before their targets are moved. If there are too many files, the large and
+ * the new ones are most likely the model. */
+static int compare_found(const void *a, const void *b)
 {
-    const struct timespec *x = &((const struct found *)a)->status.st_mtim;
-    const struct timespec *y = &((const struct found *)b)->status.st_mtim;
-    return x->tv_sec != y->tv_sec
-               ? (x->tv_sec < y->tv_sec) - (x->tv_sec > y->tv_sec)
-               : (x->tv_nsec < y->tv_nsec) - (x->tv_nsec > y->tv_nsec);
+    const struct found *x = a;
+    const struct found *y = b;
+    int large = (y->status.st_size >= STAGED_BYTES_MIN)
+                - (x->status.st_size >= STAGED_BYTES_MIN);
+    int newer = (y->status.st_mtime > x->status.st_mtime)
+                - (y->status.st_mtime < x->status.st_mtime);
+    return x->is_link != y->is_link ? y->is_link - x->is_link
+           : large != 0             ? large
+                                    : newer;
+}
+
+static bool is_found(const struct search *search, const struct stat *target)
+{
+    for (size_t i = 0; i < search->files.len; i++) {
+        const struct found *file = &search->files.ptr[i];
+        if (!file->is_link && file->status.st_ino == target->st_ino) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* ---- capturing ---- */
@@ -137,19 +166,17 @@ static const char *take_file(const struct search *search,
     AUTO_FREE char *as = fsx_path_join(
         search->is_checkpoint ? CHECKPOINT_FILES_DIR : WORK_FILES_DIR, file->name);
     size_t before = capture->files.len;
-    /* Half of the space is left for the artifacts of other attempts. */
-    if ((uint64_t)file->status.st_size > capture->room / 2) {
-        return "the agent's work directory has too little free space";
-    }
     if (before >= capture->files_max) {
         return "there are too many files; write an archive instead";
     }
-    if (!search->is_checkpoint && file->status.st_nlink == 1
-        && capture_name_fault(as) == NULL) {
+    /* Under another name, the user or the next trial could change the stored file. */
+    bool is_private = file->status.st_nlink == 1 && capture_name_fault(as) == NULL
+                      && (!file->is_link || is_found(search, &file->status));
+    if (is_private && !search->is_checkpoint && !file->is_link) {
         capture_own(capture, path, as);
     } else {
         AUTO_FD int fd = beneath_open(search->fd, file->path, OPEN_FILE);
-        capture_open(capture, fd, as);
+        (is_private ? capture_shared : capture_open)(capture, fd, as);
     }
     return capture->files.len > before ? NULL : "its log has the reason";
 }
@@ -174,24 +201,13 @@ warn_of_rest(const struct search *search, const char *names, const char *reason)
 /* Returns the warning, or NULL. */
 static char *take_all(const struct search *search, struct capture *capture)
 {
-    const struct trial *trial = search->trial;
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(SIZE_MAX / 2);
-    uint64_t left = search->is_checkpoint ? trial->sweep->checkpoint_bytes
-                                          : trial->sweep->kept_bytes;
-    char share[NUM_TEXT_SIZE];
-    (void)num_format_size_bytes(left, share);
-    AUTO_FREE char *too_large =
-        mem_printf("a trial keeps at most %s; raise keep_files.size%s", share,
-                   search->is_checkpoint ? "" : ", or list them in 'artifacts'");
     const char *first_reason = NULL;
     size_t discarded = 0;
     for (size_t i = 0; i < search->files.len; i++) {
         const struct found *file = &search->files.ptr[i];
-        uint64_t size = (uint64_t)file->status.st_size;
-        const char *reason = size > left ? too_large : take_file(search, capture, file);
-        if (reason == NULL) {
-            left -= size;
-        } else if (discarded++ < NAMES_SHOWN_MAX) {
+        const char *reason = take_file(search, capture, file);
+        if (reason != NULL && discarded++ < NAMES_SHOWN_MAX) {
             strbuf_addf(&names, "%s'%s'", names.len > 0 ? ", " : "",
                         show_path(file->name).text);
             first_reason = text_or(first_reason, reason);
@@ -213,7 +229,7 @@ static void take_directory(struct search *search,
     (search->is_checkpoint ? find_checkpoint_files : find_files)(search);
     if (search->files.len > 0) {
         qsort(search->files.ptr, search->files.len, sizeof *search->files.ptr,
-              newest_first);
+              compare_found);
     }
     AUTO_FREE char *warning = take_all(search, capture);
     if (warning != NULL) {
@@ -237,12 +253,11 @@ void work_files_take(const struct trial *trial,
     take_directory(&search, capture, result);
 }
 
-/* Copying takes time, so it is only for attempts that may make their trial one of the
- * best. An interrupted or failed trial still has its directory. */
+/* An interrupted or failed trial still has its directory. */
 bool work_files_need_checkpoint(const struct trial *trial)
 {
     const struct helper_news *end = &trial->end;
-    if (trial->sweep->checkpoint_bytes == 0
+    if (!trial->sweep->keeps_checkpoints || trial->agent->observer != NULL
         || run_of_number(trial->key.trial).run != 1) {
         return false;
     }

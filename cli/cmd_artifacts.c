@@ -15,14 +15,19 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/str.h"
+#include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
-#include "client/local_cluster/local_cluster.h"
+#include "cli/tables/tables.h"
 #include "core/work_files.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
 #define STDOUT_NAME      "-"
+#define PROGRESS_MS      5000
+#define POLL_MS          100
+/* An agent that has not sent anything for this long may be gone. */
+#define STALL_MS 2000
 
 static const struct output_column columns[] = {
     { "trial", "trial", OUTPUT_TEXT },     { "path", "path", OUTPUT_TEXT },
@@ -92,11 +97,14 @@ write_file(struct look *look, const json_t *file, const char *path, struct err *
     if (code != ERR_OK) {
         return code;
     }
-    code = look_download(look, json_text(file, "hash"), part, 0666, err);
+    const char *staged = json_str(file, "staged");
+    code = staged != NULL
+               ? fsx_copy_file(staged, part, err)
+               : look_download(look, json_text(file, "hash"), part, 0666, err);
     if (code == ERR_OK && rename(part, path) != 0) {
         code = err_set_errno(err, errno, "cannot write '%s'", path);
-        unlink(part);
     }
+    unlink(part);
     return code;
 }
 
@@ -145,11 +153,35 @@ static enum err_code fetch_one(struct look *look,
     return write_file(look, file, to, err);
 }
 
+struct download {
+    uint64_t done, total;
+    struct mono reported_at;
+};
+
+static void report_download(void *ctx, size_t bytes)
+{
+    struct download *download = ctx;
+    download->done += bytes;
+    if (mono_diff_ms(clock_mono(), download->reported_at) >= PROGRESS_MS) {
+        char done[NUM_TEXT_SIZE];
+        char total[NUM_TEXT_SIZE];
+        num_format_size_about(download->done, done);
+        num_format_size_about(download->total, total);
+        output_say("fetched %s of %s", done, total);
+        download->reported_at = clock_mono();
+    }
+}
+
 /* All that can be had; tells of the others. */
 static int
 fetch(struct look *look, const json_t *files, const char *dir, enum layout layout)
 {
     int status = 0;
+    struct download download = { .reported_at = clock_mono() };
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        download.total += (uint64_t)json_int(json_array_get(files, i), "size");
+    }
+    look_on_received(look, report_download, &download);
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
         struct err err = { 0 };
@@ -158,6 +190,7 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
             status = 1;
         }
     }
+    look_on_received(look, NULL, NULL);
     return status;
 }
 
@@ -189,19 +222,59 @@ static enum err_code find_files(struct look *look,
     return choose(files, opts, chosen, err);
 }
 
-static void
-advise_on_waiting(const struct where *where, const json_t *files, const char *sweep)
+/* The bytes that are still to be uploaded or hashed. *is_hashing: some have arrived. */
+static int64_t count_coming(const json_t *files, bool *is_hashing)
 {
-    bool lacks_some = false;
+    int64_t bytes = 0;
     for (size_t i = 0; i < json_array_size(files); i++) {
-        lacks_some |= strcmp(json_text(json_array_get(files, i), "state"), "here") != 0;
+        const json_t *file = json_array_get(files, i);
+        int64_t size = json_int(file, "size");
+        if (strcmp(json_text(file, "state"), "coming") == 0) {
+            *is_hashing |=
+                json_str(file, "staged") != NULL && json_int(file, "have") == size;
+            bytes +=
+                json_int(file, "have") < size ? size - json_int(file, "have") : size;
+        }
     }
-    if (lacks_some && agent_dir_is_kept_for(where->home, sweep)) {
-        AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        where_add_options(where, &options);
-        output_say("some files are not stored yet; once there is space, repeat the "
-                   "sweep's command or run winnow resume %.8s%s",
-                   sweep, strbuf_cstr(&options));
+    return bytes;
+}
+
+/* A trial ends before its files are stored. Updates the list. */
+static enum err_code
+await_files(struct look *look, const struct opts *opts, json_t *files, struct err *err)
+{
+    int64_t before = 0;
+    for (int64_t waited_ms = POLL_MS, stalled_ms = 0;; waited_ms += POLL_MS) {
+        AUTO_JSON json_t *run = NULL;
+        bool is_hashing = false;
+        int64_t left = count_coming(files, &is_hashing);
+        stalled_ms = is_hashing || left != before ? 0 : stalled_ms + POLL_MS;
+        before = left;
+        if (left == 0 || stalled_ms >= STALL_MS || !look_is_held(look)) {
+            return ERR_OK;
+        }
+        if (waited_ms % PROGRESS_MS == 0) {
+            char size[NUM_TEXT_SIZE];
+            num_format_size_about((uint64_t)left, size);
+            output_say("waiting for the coordinator to store %s", size);
+        }
+        clock_sleep_ms(POLL_MS);
+        json_array_clear(files);
+        if (find_files(look, opts, files, &run, err) != ERR_OK) {
+            return err->code;
+        }
+    }
+}
+
+static void
+warn_of_missing(struct look *look, const struct where *where, const json_t *run)
+{
+    AUTO_FREE char *id = mem_printf("%.8s", json_text(run, "sweep_id"));
+    AUTO_JSON json_t *sweep = json_object_with("id", json_text(run, "sweep_id"));
+    if (strcmp(json_text(run, "kind"), "sweep") == 0) {
+        kept_files_warn(look, where, sweep);
+    } else if (strcmp(json_text(run, "kind"), "trial") == 0) {
+        kept_files_warn_gone(look, where, run, id);
     }
 }
 
@@ -219,12 +292,11 @@ static int cmd_artifacts(const struct opts *opts)
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || look_open(&where, &look, &err) != ERR_OK
-        || find_files(look, opts, files, &run, &err) != ERR_OK) {
+        || find_files(look, opts, files, &run, &err) != ERR_OK
+        || (dir != NULL && await_files(look, opts, files, &err) != ERR_OK)) {
         return output_fail(&err);
     }
-    if (!look_is_held(look)) {
-        advise_on_waiting(&where, files, json_text(run, "sweep_id"));
-    }
+    warn_of_missing(look, &where, run);
     bool is_sweep = strcmp(json_text(run, "kind"), "sweep") == 0;
     if (into != NULL && (is_sweep || opt_given(opts, OPT_TO))) {
         err_set(&err, ERR_USAGE,
@@ -240,6 +312,11 @@ static int cmd_artifacts(const struct opts *opts)
     if (dir != NULL && json_array_size(files) == 0) {
         output_say("'%s' has no artifacts%s; nothing was written to '%s'",
                    opts->args[0], into != NULL ? " in " WORK_FILES_DIR : "", dir);
+    }
+    /* Another machine's coordinator must not choose which local file is read. */
+    for (size_t i = 0;
+         where.connect != NULL && dir != NULL && i < json_array_size(files); i++) {
+        json_object_del(json_array_get(files, i), "staged");
     }
     if (dir != NULL) {
         return fetch(look, files, dir,

@@ -39,7 +39,7 @@ say_best(const struct where *where, const char *sweep, const json_t *response)
     const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
     output_say("the best is trial %lld, with %g", json_int(best, "number"),
                json_num(best, "value"));
-    kept_files_warn_gone(look, best, sweep);
+    kept_files_warn_gone(look, where, best, sweep);
 }
 
 /* Reports what the exclusion leaves pending if no process is running the sweep. */

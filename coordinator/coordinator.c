@@ -23,6 +23,7 @@
 #include "coordinator/collector.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/files/files.h"
+#include "coordinator/files/staging.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/notices.h"
 #include "coordinator/notify/notify.h"
@@ -63,6 +64,9 @@ coordinator_event(const struct coordinator *c, enum event_kind kind, uint64_t pe
 void coordinator_step(struct coordinator *c, const struct event *event)
 {
     engine_step(c->engine, event, &c->effects);
+    if (event->kind == EV_REPORT) {
+        staging_note_report(c->staging, &event->as.report);
+    }
 }
 
 static void step_disk(struct coordinator *c, bool full)
@@ -444,6 +448,7 @@ static struct uploads *make_uploads(struct coordinator *c, uint64_t quota_bytes)
                                      .answer = agent_claims_respond,
                                      .sender = agent_claims_sender,
                                      .no_room = on_no_room,
+                                     .trial_file = staging_on_trial_file,
                                      .ended = on_upload_ended,
                                      .ctx = c };
     return uploads_create(&config);
@@ -536,6 +541,7 @@ static void close_step(struct coordinator *c)
         queries_cancel(&c->queries);
         downloads_cancel(c->downloads);
         uploads_cancel(c->uploads);
+        hasher_cancel(c->hasher);
         queries_cancel(&c->packages);
         dispatch_farewell(c);
         sessions_fini(&c->sessions);
@@ -550,7 +556,9 @@ static void close_step(struct coordinator *c)
         c->uploaded_bytes = uploads_received_bytes(c->uploads);
         uploads_destroy(c->uploads);
         c->uploads = NULL;
-        c->handles_open = 8;
+        hasher_destroy(c->hasher);
+        c->handles_open = 9;
+        staging_close(c->staging, on_part_closed);
         registry_webhooks_close(c->webhooks, on_part_closed, c);
         batch_system_close(c->batch_system, on_part_closed, c);
         for (size_t i = 0; i < c->holds.list.len; i++) {
@@ -727,6 +735,8 @@ enum err_code coordinator_create(const struct coordinator_config *config,
     c->webhooks = registry_webhooks_open(c);
     pool_jobs_open(c);
     holds_open(c, config, store_marks(store));
+    c->hasher = hasher_create(c);
+    c->staging = staging_open(c);
     inbox_add(&c->inbox, (struct item){ .kind = ITEM_START });
     c->collector = collector_open(c, config->pools.access);
     coordinator_wake(c);

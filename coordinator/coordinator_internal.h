@@ -168,6 +168,8 @@ struct coordinator {
     struct queries packages; /* that clients send */
     struct downloads *downloads;
     struct uploads *uploads;
+    struct staging *staging;
+    struct hasher *hasher;
     struct collector *collector; /* NULL: no directory was ever shared */
     struct offloader *offloader; /* NULL: the home has no bucket, … */
     struct s3_reads *s3_reads;   /* … as here */

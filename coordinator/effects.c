@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/selection.h"
+#include "coordinator/files/staging.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/notices.h"
 #include "coordinator/peers/peers.h"
@@ -219,6 +220,11 @@ static void effect_run(struct coordinator *c, struct effect *effect)
         return;
     case FX_OFFER:
         fx_offer(c, effect->peer, &effect->as.offer);
+        return;
+    case FX_STAGED:
+        if (c->phase == PHASE_RUN) {
+            staging_committed(c->staging);
+        }
         return;
     case FX_PERSIST:
     case FX_KIND_NR:

@@ -10,6 +10,7 @@
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/engine/selection.h"
 #include "coordinator/files/files.h"
+#include "coordinator/files/staging.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/peers/sessions.h"
 #include "proto/addresses.h"
@@ -107,6 +108,7 @@ struct hold *holds_take(struct coordinator *c,
         json_array_clear(c->holds.own.warnings);
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&c->holds.list, hold);
+        staging_resume(c->staging);
         IGNORE_ERR(uv_timer_again(&c->holds.timer), "it has been started before");
     }
     hold->holder = ev->holder;

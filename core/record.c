@@ -220,6 +220,10 @@ static void pack_record(struct packer *packer, struct record *record)
     case REC_ARTIFACTS_DROPPED:
         pack_text(packer, &record->as.artifacts_dropped.path);
         return;
+    case REC_FILES_RANKED:
+        PACK_COLUMN(packer, record->as.files_ranked.trials,
+                    record->as.files_ranked.len);
+        return;
     case REC_POOL:
         pack_text(packer, &record->as.pool.text);
         return;

@@ -26,6 +26,7 @@
 #include "base/times.h"
 #include "core/curves.h"
 #include "core/ids.h"
+#include "core/keep_plan.h"
 #include "core/repeat.h"
 #include "core/states.h"
 #include "core/value.h"
@@ -57,10 +58,11 @@
     X(PROJECT, 25)           /* found out of a sweep's project after it began */       \
     X(POOL, 26)              /* jobs are wanted from a site, and how; or no more */    \
     X(JOB, 27)               /* one of them was asked for, waits, runs or ended */     \
-    X(MODEL, 28)    /* what became of a sweep's best model; cause: in words */         \
-    X(LATE_END, 29) /* the last report of a lost attempt arrived; as.ended */          \
-    X(TAKEN, 30)    /* a trial's program asked for parameters of an open space */      \
-    X(EXCLUDED, 31) /* a trial's result is ignored, or counts again; cause: why */
+    X(MODEL, 28)        /* what became of a sweep's best model; cause: in words */     \
+    X(LATE_END, 29)     /* the last report of a lost attempt arrived; as.ended */      \
+    X(TAKEN, 30)        /* a trial's program asked for parameters of an open space */  \
+    X(EXCLUDED, 31)     /* a trial's result is ignored, or counts again; cause: why */ \
+    X(FILES_RANKED, 32) /* the store applies `keep_files`; not stored itself */
 
 #define RECORD_ENUM(suffix, number) REC_##suffix = (number),
 enum record_kind {
@@ -460,6 +462,7 @@ struct record {
         struct rec_prior prior;
         struct rec_rung rung;
         struct rec_artifacts_dropped artifacts_dropped;
+        struct keep_ranking files_ranked;
         struct rec_model model;
         struct rec_excluded excluded;
         struct rec_pool pool;

@@ -3,7 +3,7 @@
  * checkpoint directory are recorded.
  *
  * They are artifacts in directories of their own, so that their name tells which
- * retention rule applies and that they may be discarded when space is short. */
+ * retention rule applies. */
 #ifndef CORE_WORK_FILES_H
 #define CORE_WORK_FILES_H
 
@@ -12,6 +12,16 @@
 
 #define CHECKPOINT_FILES_DIR     "winnow-checkpoint"
 #define CHECKPOINT_FILES_PATTERN CHECKPOINT_FILES_DIR "/**"
+
+/* Until they are stored, an attempt's files of this size or more are staged in
+ * STAGING_DIR/RUN_ID-ATTEMPT/, in the home if that is on their file system. */
+#define STAGED_BYTES_MIN (1 << 20)
+#define STAGING_DIR      "staging"
+/* A trial's tag: HOST:PATH of a staging directory outside the home. */
+#define TAG_FILES_STAGED "winnow.files.staged"
+/* A trial's tag: the attempt whose large files were deleted in favour of better trials.
+ */
+#define TAG_FILES_TRIMMED "winnow.files.trimmed"
 
 /* A trial's tag, which outlasts the artifacts: how many such files it wrote. */
 #define TAG_FILES_WRITTEN "winnow.files.written"

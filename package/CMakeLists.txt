@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 add_module(packages .)
 target_link_libraries(packages PUBLIC base base_sys
-  PRIVATE PkgConfig::archive PkgConfig::sodium)
+  PRIVATE PkgConfig::archive PkgConfig::gnutls PkgConfig::sodium)
 
 # python/, for python_code.c. packaging/build_wheel.py ships the same kinds of files.
 include(Embed)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* blob.c – files named by their content.
  * Owns: the folder layout DIR/ab/<hash>, parts and their locks. Knows: SHA-256 through
- * libsodium, POSIX files. Does not know: what the bytes mean, who sends them, or which
- * blobs are still wanted.
+ * libsodium and GnuTLS, POSIX files. Does not know: what the bytes mean, who sends
+ * them, or which blobs are still wanted.
  *
  * A part is locked by flock. Between opening and locking, another writer may have
  * finished and renamed the file that was opened, so the name is looked at again under
@@ -14,10 +14,12 @@
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/sys/lazy.h"
 #include "base/sys/network_fs.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <gnutls/crypto.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -31,8 +33,14 @@
 /* Each further round means that another writer finished in between. */
 #define LOCK_ROUNDS_MAX 100
 
+/* GnuTLS uses the CPU's SHA instructions, but loading it takes longer than libsodium
+ * needs for a small input. A first chunk of this size indicates a large one. */
+#define ACCELERATED_BYTES_MIN READ_BYTES
+
 struct blob_sum {
     crypto_hash_sha256_state state;
+    gnutls_hash_hd_t accelerated; /* replaces `state` unless NULL */
+    bool has_input;
 };
 
 struct blob_part {
@@ -70,6 +78,16 @@ bool blob_hash_eq(const struct blob_hash *a, const struct blob_hash *b)
     return strcmp(a->hex, b->hex) == 0;
 }
 
+struct blob_hash blob_hash_provisional(void)
+{
+    struct blob_hash hash = { PROVISIONAL_HASH_PREFIX };
+    unsigned char bytes[(sizeof hash.hex - sizeof PROVISIONAL_HASH_PREFIX) / 2];
+    randombytes_buf(bytes, sizeof bytes);
+    sodium_bin2hex(hash.hex + strlen(hash.hex), 2 * sizeof bytes + 1, bytes,
+                   sizeof bytes);
+    return hash;
+}
+
 struct blob_sum *blob_sum_create(void)
 {
     struct blob_sum *sum = mem_alloc(sizeof *sum);
@@ -79,23 +97,43 @@ struct blob_sum *blob_sum_create(void)
 
 void blob_sum_add(struct blob_sum *sum, const void *bytes, size_t n)
 {
-    crypto_hash_sha256_update(&sum->state, bytes, n);
+    if (!sum->has_input && n >= ACCELERATED_BYTES_MIN
+        && LAZY(GNUTLS, gnutls_hash_init)(&sum->accelerated, GNUTLS_DIG_SHA256) != 0) {
+        sum->accelerated = NULL;
+    }
+    sum->has_input = true;
+    int rc = sum->accelerated != NULL
+                 ? LAZY(GNUTLS, gnutls_hash)(sum->accelerated, bytes, n)
+                 : crypto_hash_sha256_update(&sum->state, bytes, n);
+    ASSERT(rc == 0);
 }
 
 struct blob_sum *blob_sum_copy(const struct blob_sum *sum)
 {
-    return mem_dup(sum, sizeof *sum);
+    struct blob_sum *copy = mem_dup(sum, sizeof *sum);
+    if (sum->accelerated != NULL) {
+        copy->accelerated = LAZY(GNUTLS, gnutls_hash_copy)(sum->accelerated);
+        ASSERT(copy->accelerated != NULL);
+    }
+    return copy;
 }
 
 void blob_sum_end(struct blob_sum *sum, struct blob_hash *out)
 {
     unsigned char digest[crypto_hash_sha256_BYTES];
-    crypto_hash_sha256_final(&sum->state, digest);
+    if (sum->accelerated != NULL) {
+        LAZY(GNUTLS, gnutls_hash_output)(sum->accelerated, digest);
+    } else {
+        crypto_hash_sha256_final(&sum->state, digest);
+    }
     sodium_bin2hex(out->hex, sizeof out->hex, digest, sizeof digest);
 }
 
 void blob_sum_destroy(struct blob_sum *sum)
 {
+    if (sum != NULL && sum->accelerated != NULL) {
+        LAZY(GNUTLS, gnutls_hash_deinit)(sum->accelerated, NULL);
+    }
     mem_free(sum);
 }
 
@@ -316,7 +354,7 @@ static enum err_code look(struct blob_part *part, struct err *err)
             return err_set_errno(err, errno, "cannot empty '%s'", part->path);
         }
     }
-    if (part->have == 0) {
+    if (part->have == 0 && !hash_is_provisional(part->hash.hex)) {
         part->sum = blob_sum_create();
     }
     return ERR_OK;
@@ -447,8 +485,9 @@ enum err_code blob_part_finish(struct blob_part *part, struct err *err)
         return err_set(err, ERR_STATE, "%" PRIu64 " of %" PRIu64 " bytes are there",
                        part->have, part->size);
     }
-    struct blob_hash found;
-    enum err_code code = sum_of(part, &found, err);
+    struct blob_hash found = part->hash;
+    enum err_code code =
+        hash_is_provisional(found.hex) ? ERR_OK : sum_of(part, &found, err);
     if (code != ERR_OK) {
         return code;
     }

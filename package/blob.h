@@ -11,6 +11,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/provisional_hash.h"
 #include "base/str.h"
 
 #define BLOB_HEX_LEN 64
@@ -25,6 +26,8 @@ struct blob_hash {
 /* False, and *out untouched, unless text is exactly 64 digits of 0-9a-f. */
 bool blob_hash_parse(struct str text, struct blob_hash *out);
 bool blob_hash_eq(const struct blob_hash *a, const struct blob_hash *b);
+/* A new one, which nobody can guess. */
+struct blob_hash blob_hash_provisional(void);
 
 /* ---- hashing ---- */
 

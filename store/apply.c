@@ -173,7 +173,8 @@ static bool ends_standby(const struct record *record)
                && record->as.sweep_edited.ends_standby);
 }
 
-/* Every trial has such a record, whether or not it wrote files, and no replay needs it.
+/* Every repeat has such a record, whether or not it wrote files, and no replay needs
+ * it.
  */
 static bool is_routine(const struct record *record)
 {
@@ -224,6 +225,9 @@ static void apply_record(struct store *store, const struct record *record)
         return;
     case REC_LOG:
         put_log(store, record);
+        return;
+    case REC_FILES_RANKED:
+        kept_files_apply(store, &record->as.files_ranked);
         return;
     case REC_MARK:
         return;

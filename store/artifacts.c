@@ -17,6 +17,7 @@
 #include "base/ascii.h"
 #include "base/glob.h"
 #include "base/mem.h"
+#include "base/provisional_hash.h"
 #include "base/sys/fsx.h"
 #include "core/discarded.h"
 #include "core/output_names.h"
@@ -147,10 +148,6 @@ static const char registered_sql[] =
 static const char of_attempt_sql[] =
     "SELECT path FROM artifacts WHERE run = ? AND attempt = ?";
 
-struct paths {
-    VEC(char *) items;
-};
-
 static bool is_within(const char *path, const char *folder)
 {
     folder += strspn(folder, "/");
@@ -163,8 +160,9 @@ static bool is_within(const char *path, const char *folder)
                && (path[len] == '\0' || path[len] == '/'));
 }
 
-/* Drops the files, except those of registered model versions. Frees the list. */
-static void drop_unregistered(struct store *store, uint64_t run, struct paths *paths)
+void artifacts_drop_unregistered(struct store *store,
+                                 uint64_t run,
+                                 struct artifact_paths *paths)
 {
     AUTO_STMT struct stmt row = { .db = &store->db };
     if (paths->items.len == 0) {
@@ -201,8 +199,9 @@ static bool rule_covers(const char *pattern, const char *path)
                        : glob_match(str_from(pattern), str_from(path));
 }
 
-static void
-find_expired(struct store *store, const struct record *record, struct paths *paths)
+static void find_expired(struct store *store,
+                         const struct record *record,
+                         struct artifact_paths *paths)
 {
     const struct rec_artifacts_dropped *dropped = &record->as.artifacts_dropped;
     struct stmt *row = stmt_of(&store->db, SQL_ARTIFACTS_NEWEST, record->run_key);
@@ -216,7 +215,7 @@ find_expired(struct store *store, const struct record *record, struct paths *pat
 }
 
 static void
-find_discarded(struct db *db, const struct record *record, struct paths *paths)
+find_discarded(struct db *db, const struct record *record, struct artifact_paths *paths)
 {
     AUTO_STMT struct stmt row = { .db = db };
     DB_TRY(db, stmt_open(&row, db, of_attempt_sql, &db->failure));
@@ -229,13 +228,13 @@ find_discarded(struct db *db, const struct record *record, struct paths *paths)
 
 void artifacts_keep(struct store *store, const struct record *record)
 {
-    struct paths paths = { { 0 } };
+    struct artifact_paths paths = { { 0 } };
     if (record->kind == REC_ARTIFACTS_DROPPED) {
         find_expired(store, record, &paths);
     } else if (record_discards_attempt(record)) {
         find_discarded(&store->db, record, &paths);
     }
-    drop_unregistered(store, record->run_key, &paths);
+    artifacts_drop_unregistered(store, record->run_key, &paths);
 }
 
 /* A file that is still being written is left to who writes it, and what is in a bucket
@@ -248,6 +247,10 @@ static void remove_bytes(const struct store *store, const struct artifact_hash *
     IGNORE_ERR(home_remove_file(store->home, path, NULL), "it may never have arrived");
     unlink(refused);
     artifact_hash_print(hash, hex);
+    if (hash_is_provisional(hex)) { /* no other run can come to need it */
+        AUTO_FREE char *part = mem_printf("%s.part", path);
+        unlink(part);
+    }
     offloaded_release(store->home, hex);
 }
 

@@ -48,13 +48,3 @@ bool claims_exist(struct db *db, const void *hash)
     bind_blob(&row, end, sizeof end);
     return stmt_next(&row);
 }
-
-void claims_confirm(struct db *db, const struct claim *claim)
-{
-    static const char sql[] = "UPDATE artifacts SET hash = ? WHERE hash = ?";
-    AUTO_STMT struct stmt update = { .db = db };
-    DB_TRY(db, stmt_open(&update, db, sql, &db->failure));
-    bind_blob(&update, claim->bytes, ARTIFACT_HASH_BYTES);
-    bind_blob(&update, claim->bytes, claim->len);
-    stmt_do(&update);
-}

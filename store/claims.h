@@ -16,7 +16,8 @@ struct store_reader;
 
 /* A sender is this many hexadecimal digits. */
 #define CLAIM_SENDER_LEN 32
-/* In a request of the home's owner to EP_ARTIFACT_KEEP: the claim to confirm. */
+/* In a request of the home's owner to EP_ARTIFACT_KEEP: the claim or provisional hash
+ * to replace by its `hash`. */
 #define CLAIM_CONFIRM_FIELD "confirm"
 
 /* In the column `hash`, a claim is the hash's bytes followed by the sender's digits. */
@@ -38,7 +39,5 @@ enum err_code store_hash_is_claimed(struct store_reader *reader,
                                     const char *hash,
                                     bool *claimed_out,
                                     struct err *err) MUST_USE;
-/* In runs, and in the model versions that have pinned their files meanwhile. */
-void claims_confirm(struct db *db, const struct claim *claim);
 
 #endif

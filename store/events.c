@@ -481,6 +481,7 @@ static bool record_row(struct codec *c, struct record *r)
     case REC_REQUEUED:
         return true;
     case REC_POINTS:
+    case REC_FILES_RANKED:
     case REC_NOTES:
     case REC_LOG:
     case REC_MARK:

@@ -360,8 +360,6 @@ enum err_code store_artifact_wanted(struct store_reader *reader,
                                     const char *hash,
                                     bool *wanted_out,
                                     struct err *err) MUST_USE;
-/* Whether only files that `keep_files` keeps (core/work_files.h) have these bytes. */
-bool store_artifact_is_optional(struct store_reader *reader, const char *hash);
 /* `quotas` is {sweep id: bytes}, or NULL. The largest value among the sweeps whose runs
  * or logged models have these bytes; 0: there is none. */
 uint64_t store_artifact_quota(struct store_reader *reader,

@@ -186,6 +186,15 @@ void artifacts_level(
     struct db *db, uint64_t run, const char *folder, artifact_entry_fn fn, void *ctx);
 /* Takes away what REC_ARTIFACTS_DROPPED says. */
 void artifacts_keep(struct store *store, const struct record *record);
+struct artifact_paths {
+    VEC(char *) items;
+};
+/* Drops the files, except those of registered model versions. Frees the list. */
+void artifacts_drop_unregistered(struct store *store,
+                                 uint64_t run,
+                                 struct artifact_paths *paths);
+/* Applies REC_FILES_RANKED; in kept_files.c. */
+void kept_files_apply(struct store *store, const struct keep_ranking *ranking);
 /* Removes bytes that lost their last name in the batch. */
 void artifacts_committed(struct store *store);
 

@@ -210,6 +210,7 @@ struct sweep_info {
 
 /* A file on its way, see core_blobs.c. */
 struct blob {
+    uint64_t after_serial; /* it is offered once this attempt has ended; 0: none */
     struct list_node node; /* in core.blobs_waiting, _open or _held */
     char hash[AGENT_HASH_LEN + 1];
     uint64_t size;
@@ -516,8 +517,8 @@ void report_pump(struct agent_core *core);
 
 void blobs_init(struct agent_core *core);
 void blobs_fini(struct agent_core *core);
-/* The depot has these bytes for the coordinator. */
-void blob_add(struct agent_core *core, const struct agent_blob *from);
+/* The depot has these bytes for the coordinator. `serial` is their attempt, or 0. */
+void blob_add(struct agent_core *core, const struct agent_blob *from, uint64_t serial);
 /* Nobody will hear of the files of an attempt that reports nothing any more. */
 void files_refuse(struct agent_core *core, const struct agent_event *event);
 /* AGENT_EV_BLOB and AGENT_EV_BLOB_HAVE. */

@@ -18,6 +18,7 @@
 #include "agent/engine/agent_core_internal.h"
 
 #include "base/owned.h"
+#include "base/provisional_hash.h"
 #include "base/str.h"
 
 #include <string.h>
@@ -65,7 +66,7 @@ static void blob_free(struct agent_core *core, struct blob *blob)
     mem_free(blob);
 }
 
-void blob_add(struct agent_core *core, const struct agent_blob *from)
+void blob_add(struct agent_core *core, const struct agent_blob *from, uint64_t serial)
 {
     ASSERT(strlen(from->hash) == AGENT_HASH_LEN);
     struct blob *blob = blob_find(core, from->hash);
@@ -76,6 +77,7 @@ void blob_add(struct agent_core *core, const struct agent_blob *from)
     blob = mem_alloc(sizeof *blob);
     memcpy(blob->hash, from->hash, sizeof blob->hash);
     blob->size = from->size;
+    blob->after_serial = hash_is_provisional(from->hash) ? serial : 0;
     blob->silent_at = NEVER;
     map_str_set(&core->blobs, str_from(blob->hash), blob);
     list_add_tail(&core->blobs_waiting, &blob->node);
@@ -133,6 +135,11 @@ static void blob_hold(struct agent_core *core, struct blob *blob, const char *wh
             why != NULL ? why : "no reason given");
         core->held_until = core_in(core, AGENT_BLOB_HELD_MS);
     }
+    if (blob->after_serial != 0) {
+        blob->after_serial = 0;
+        /* It may have displaced the large files that were held before. */
+        core->held_until = core_in(core, AGENT_BLOB_SILENCE_MS);
+    }
     blob_close(core, blob);
     list_add_tail(&core->blobs_held, &blob->node);
 }
@@ -188,7 +195,7 @@ static void on_blob_have(struct agent_core *core, const struct msg_blob_have *ev
 void blobs_step(struct agent_core *core, const struct agent_event *event)
 {
     if (event->kind == AGENT_EV_BLOB) {
-        blob_add(core, &event->as.blob);
+        blob_add(core, &event->as.blob, 0);
     } else {
         on_blob_have(core, &event->as.blob_have);
     }
@@ -229,13 +236,21 @@ static struct blob *blob_next(const struct agent_core *core)
     return NULL;
 }
 
+/* Only the attempt's result shows whether its staged files are wanted. */
+static bool awaits_result(const struct agent_core *core, const struct blob *blob)
+{
+    const struct attempt *attempt = map_u64_get(&core->by_serial, blob->after_serial);
+    return attempt != NULL && attempt->state != ATTEMPT_ENDED;
+}
+
 void blobs_pump(struct agent_core *core)
 {
     if (core->session != SESSION_READY || !list_is_empty(&core->senders)) {
         return;
     }
     for (struct list_node *node = list_first(&core->blobs_waiting);
-         node != NULL && core->blobs_open.len < AGENT_BLOBS_OPEN_MAX;
+         node != NULL && core->blobs_open.len < AGENT_BLOBS_OPEN_MAX
+         && !awaits_result(core, blob_of(node));
          node = list_first(&core->blobs_waiting)) {
         list_remove(&core->blobs_waiting, node);
         list_add_tail(&core->blobs_open, node);

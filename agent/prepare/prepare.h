@@ -297,13 +297,13 @@ struct sweep_file {
     char *sweep_id;
     char *experiment; /* its name; NULL: Default */
     char *experiment_id;
-    char *experiment_location;  /* of its runs' artifacts; NULL: the home */
-    char *root;                 /* of the user's project: directory + project.path */
-    char *directory;            /* its `project.workdir` */
-    struct blob_hash package;   /* of the project; empty: `directory` is used itself */
-    uint64_t package_bytes;     /* 0: the coordinator does not have it */
-    uint64_t kept_bytes;        /* of an attempt's working copy, at most; 0: none */
-    uint64_t checkpoint_bytes;  /* the same of its checkpoint directory */
+    char *experiment_location; /* of its runs' artifacts; NULL: the home */
+    char *root;                /* of the user's project: directory + project.path */
+    char *directory;           /* its `project.workdir` */
+    struct blob_hash package;  /* of the project; empty: `directory` is used itself */
+    uint64_t package_bytes;    /* 0: the coordinator does not have it */
+    bool keeps_work_files, keeps_checkpoints; /* see core/work_files.h */
+    bool stages_files;                        /* the coordinator hashes large files */
     char *checkpoint_path;      /* of run.checkpoint.path, absolute; NULL: not given */
     struct sweep_spec *spec;    /* NULL when `error` is set */
     struct metric_rules *rules; /* NULL when `error` is set */

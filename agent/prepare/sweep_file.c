@@ -78,8 +78,9 @@ static enum err_code sweep_file_load(struct sweep_file *file,
     }
     file->package_bytes = message->project_bytes;
     file->preload = message->preload;
-    file->kept_bytes = message->kept_bytes;
-    file->checkpoint_bytes = message->checkpoint_bytes;
+    file->keeps_work_files = message->kept_bytes > 0;
+    file->keeps_checkpoints = message->checkpoint_bytes > 0;
+    file->stages_files = message->hashes_files;
     if (file->spec->run.checkpoint == CHECKPOINT_PATH) {
         file->checkpoint_path = fsx_path_join(text_or(message->directory, "/"),
                                               file->spec->run.checkpoint_path);

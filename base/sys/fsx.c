@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "base/plain_text.h"
+#include "base/str.h"
 #include "base/sys/anchor.h"
 #include "base/sys/clock.h"
 
@@ -390,4 +391,16 @@ enum err_code fsx_free_bytes(const char *path, uint64_t *bytes_out, struct err *
     }
     *bytes_out = num_mul_sat_u64(st.f_bavail, st.f_frsize);
     return ERR_OK;
+}
+
+void fsx_remove_with_parents(const char *path, const char *top)
+{
+    AUTO_FREE char *dir = mem_strdup(path);
+    unlink(path);
+    for (char *slash = strrchr(dir, '/'); slash != NULL; slash = strrchr(dir, '/')) {
+        *slash = '\0';
+        if (strcmp(text_base_name(dir), top) == 0 || rmdir(dir) != 0) {
+            return;
+        }
+    }
 }

@@ -64,6 +64,8 @@ fsx_write_all(int fd, const void *bytes, size_t n, struct err *err) MUST_USE;
 /* Removes a file or a folder with everything below; symlinks are removed, not followed.
  * Absent is ERR_OK. */
 enum err_code fsx_remove_tree(const char *path, struct err *err) MUST_USE;
+/* Removes a file if it exists, then its empty parents below the one named `top`. */
+void fsx_remove_with_parents(const char *path, const char *top);
 /* Copies a folder: files, folders, symlinks (as links, unchanged), permission bits; the
  * copy's owner may write everywhere. Where the file system can, both share the bytes
  * until one of them is changed.

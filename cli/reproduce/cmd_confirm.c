@@ -313,8 +313,7 @@ static enum err_code check_project(const struct opts *opts,
 }
 
 /* The winner may have changed, and with it the files and the model to register. */
-static void
-report_files(const struct where *where, const char *name, const json_t *best)
+static void report_files(const struct where *where, const char *name)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
@@ -326,7 +325,7 @@ report_files(const struct where *where, const char *name, const json_t *best)
                                              .sweep = sweep };
         final_report_files(&report, &out);
         output_chatter(strbuf_cstr(&out));
-        kept_files_warn_gone(look, best, name);
+
         IGNORE_ERR(final_report_warn(&report), "the trials are confirmed anyway");
     }
 }
@@ -539,7 +538,7 @@ static int cmd_confirm(const struct opts *opts)
     }
     struct confirm *confirm = &self.targets.ptr[0].confirm;
     status = print(confirm, format);
-    report_files(&self.where, opts->args[0], json_array_get(confirm->best, 0));
+    report_files(&self.where, opts->args[0]);
     return status;
 }
 

@@ -341,7 +341,7 @@ bool final_report_warn(const struct final_report *report)
     if (outdated != NULL) {
         output_say("%s", outdated);
     }
-    kept_files_warn(report->look, report->sweep);
+    kept_files_warn(report->look, report->where, report->sweep);
     if (look_ask(report->look, "best", "sweep", id, &found, NULL) == ERR_OK) {
         const json_t *best = json_is_array(found) ? json_array_get(found, 0) : found;
         if (cause_json_is(best, CAUSE_FILES_LOST)

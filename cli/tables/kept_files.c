@@ -4,30 +4,51 @@
 
 #include "base/json_reader.h"
 #include "base/shell_word.h"
+#include "base/sys/clock.h"
 #include "core/work_files.h"
 #include "package/show.h"
 
 #define NAMES_SHOWN_MAX 3
 /* Checkpoints that are larger together are worth a line in the summary. */
 #define COSTLY_BYTES ((uint64_t)1 << 30)
+/* A file is expected for this long after its trial has ended or a chunk has arrived. */
+#define ARRIVAL_MS 10000
 
 static bool is_below(const json_t *file, const char *dir)
 {
     return text_has_head(json_text(file, "path"), dir, '/');
 }
 
-/* The files of a trial, or of all trials of a sweep, that were refused or that were
- * not. */
-static json_t *list_files(struct look *look, const char *run, bool refused)
+static bool has_state(const json_t *file, const char *state)
 {
-    AUTO_JSON json_t *all = NULL;
-    json_t *files = json_array();
+    return strcmp(json_text(file, "state"), state) == 0;
+}
+
+/* Of a trial, or of all trials of a sweep; owned; may be NULL. */
+static json_t *list_artifacts(struct look *look, const char *run)
+{
+    json_t *all = NULL;
     IGNORE_ERR(look_ask(look, "artifacts", "run", run, &all, NULL),
                "then there are none");
+    return all;
+}
+
+static bool is_kept(const json_t *file)
+{
+    return is_below(file, WORK_FILES_DIR) || is_below(file, CHECKPOINT_FILES_DIR);
+}
+
+/* The kept files that can be fetched, now or soon. */
+static json_t *list_files(struct look *look, const char *run)
+{
+    AUTO_JSON json_t *all = list_artifacts(look, run);
+    json_t *files = json_array();
+    bool is_held = look_is_held(look);
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *file = json_array_get(all, i);
-        if ((is_below(file, WORK_FILES_DIR) || is_below(file, CHECKPOINT_FILES_DIR))
-            && refused == (strcmp(json_text(file, "state"), "refused") == 0)) {
+        if (is_kept(file)
+            && (has_state(file, "here") || json_str(file, "staged") != NULL
+                || (is_held && has_state(file, "coming")))) {
             json_push(files, json_incref(file));
         }
     }
@@ -38,25 +59,14 @@ static void add_names(const json_t *files, struct strbuf *out)
 {
     size_t len = json_array_size(files);
     for (size_t i = 0; i < len && i < NAMES_SHOWN_MAX; i++) {
-        const char *path = json_text(json_array_get(files, i), "path");
+        const json_t *file = json_array_get(files, i);
+        const char *path = json_text(file, "path");
         strbuf_addf(out, "%s'%s'", i > 0 ? ", " : "",
-                    show_path(strchr(path, '/') + 1).text);
+                    show_path(is_kept(file) ? strchr(path, '/') + 1 : path).text);
     }
     if (len > NAMES_SHOWN_MAX) {
         strbuf_addf(out, " and %zu more", len - NAMES_SHOWN_MAX);
     }
-}
-
-/* Owned; NULL: it has none, or `trial` is NULL. */
-static json_t *tags_of(struct look *look, const json_t *trial)
-{
-    AUTO_JSON json_t *shown = NULL;
-    if (trial != NULL) {
-        IGNORE_ERR(
-            look_ask(look, "show", "ref", json_text(trial, "run_id"), &shown, NULL),
-            "then it has none");
-    }
-    return json_incref(json_object_get(shown, "tags"));
 }
 
 static uint64_t count_written(const json_t *tags)
@@ -69,7 +79,7 @@ static uint64_t count_written(const json_t *tags)
 
 static void add_cost(struct look *look, const json_t *sweep, struct strbuf *out)
 {
-    AUTO_JSON json_t *files = list_files(look, json_text(sweep, "id"), false);
+    AUTO_JSON json_t *files = list_files(look, json_text(sweep, "id"));
     uint64_t bytes = 0;
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
@@ -101,7 +111,7 @@ void kept_files_of_best(struct look *look,
                         struct strbuf *out)
 {
     AUTO_JSON json_t *files =
-        best != NULL ? list_files(look, json_text(best, "run_id"), false) : NULL;
+        best != NULL ? list_files(look, json_text(best, "run_id")) : NULL;
     if (json_array_size(files) == 0) {
         return;
     }
@@ -131,44 +141,119 @@ void kept_files_locate(struct look *look,
     }
 }
 
-void kept_files_warn(struct look *look, const json_t *sweep)
+/* ---- warnings ---- */
+
+/* A trial, and how commands refer to it. */
+struct subject {
+    const json_t *shown;
+    const char *label, *resume, *reproduce;
+};
+
+static bool is_expected(const json_t *file, const json_t *trial)
 {
-    static const char *const warnings[] = { TAG_FILES_DISCARDED,
-                                            TAG_FILES_OUTDATED_AGENT };
-    AUTO_JSON json_t *best = find_best(look, sweep);
-    AUTO_JSON json_t *tags = tags_of(look, best);
-    for (size_t i = 0; i < ARRAY_LEN(warnings); i++) {
-        /* The sweep has only the first warning, and the best trial's matters more. */
-        const char *text =
-            text_or(json_str(tags, warnings[i]),
-                    json_str(json_object_get(sweep, "tags"), warnings[i]));
-        if (text != NULL) {
-            output_say("%s", text);
-        }
-    }
-    AUTO_JSON json_t *refused =
-        count_written(tags) > 0 ? list_files(look, json_text(sweep, "id"), true) : NULL;
-    if (json_array_size(refused) > 0) {
-        AUTO_STRBUF struct strbuf names = STRBUF_INIT(SIZE_MAX / 2);
-        add_names(refused, &names);
-        output_say("discarded %s of the best trials: %s", strbuf_cstr(&names),
-                   json_text(json_array_get(refused, 0), "cause"));
-    }
+    int64_t since_ms = clock_wall().ms - ARRIVAL_MS;
+    int64_t end_ms = json_int(trial, "end_time");
+    return has_state(file, "coming")
+           && (json_str(file, "staged") != NULL
+               || json_int(file, "state_time") > since_ms || end_ms == 0
+               || end_ms > since_ms);
 }
 
-void kept_files_warn_gone(struct look *look, const json_t *best, const char *name)
+static void warn_unstored(const struct subject *trial, const json_t *files)
 {
-    AUTO_JSON json_t *tags = tags_of(look, best);
-    uint64_t written = count_written(tags);
-    AUTO_JSON json_t *files =
-        written > 0 ? list_files(look, json_text(best, "run_id"), false) : NULL;
-    long long number = json_int(best, "number");
+    const json_t *file = json_array_get(files, 0);
+    for (size_t i = 1; i < json_array_size(files); i++) {
+        const json_t *other = json_array_get(files, i);
+        file = json_int(other, "size") > json_int(file, "size") ? other : file;
+    }
+    const char *place =
+        json_str(json_object_get(trial->shown, "tags"), TAG_FILES_STAGED);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&text, "some files of %s are not stored yet (", trial->label);
+    add_names(files, &text);
+    strbuf_adds(&text, ")");
+    if (has_state(file, "refused")) {
+        strbuf_addf(&text, ": %s. Once there is space, `%s` stores them",
+                    json_text(file, "cause"), trial->resume);
+    } else if (place == NULL) {
+        strbuf_addf(&text, "; `%s` stores them", trial->resume);
+    }
+    if (json_str(file, "staged") != NULL) {
+        strbuf_addf(&text, ". Until then, see '%s'", json_str(file, "staged"));
+    } else {
+        strbuf_addf(
+            &text,
+            ". They were left in %s; if they are gone from there, `%s` trains it again",
+            text_or(place, "its agent's work directory"), trial->reproduce);
+    }
+    output_say("%s", strbuf_cstr(&text));
+}
+
+static void
+warn_of_trial(struct look *look, const struct subject *trial, const char *run)
+{
+    const json_t *tags = json_object_get(trial->shown, "tags");
+    AUTO_JSON json_t *all = list_artifacts(look, run);
+    AUTO_JSON json_t *unstored = json_array();
+    bool is_held = look_is_held(look);
+    uint64_t kept = 0;
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        json_t *file = json_array_get(all, i);
+        kept += is_kept(file);
+        if (!has_state(file, "here") && !(is_held && is_expected(file, trial->shown))) {
+            json_push(unstored, json_incref(file));
+        }
+    }
+    if (json_array_size(unstored) > 0) {
+        warn_unstored(trial, unstored);
+    }
     if (json_str(tags, TAG_FILES_DISCARDED) != NULL) {
         output_say("%s", json_str(tags, TAG_FILES_DISCARDED));
     }
-    if (json_array_size(files) < written) {
-        output_say("%s files that trial %lld wrote were not kept; `winnow reproduce "
-                   "%s/%lld` writes them again",
-                   json_array_size(files) > 0 ? "some" : "the", number, name, number);
+    if (kept < count_written(tags)) {
+        output_say("%s files that %s wrote were not kept; `%s` writes them again",
+                   kept > 0 ? "some" : "the", trial->label, trial->reproduce);
     }
+}
+
+static char *command_for(const char *verb, const char *ref, const struct where *where)
+{
+    AUTO_STRBUF struct strbuf line = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&line, "winnow %s ", verb);
+    shell_word_add(ref, " ", &line);
+    where_add_options(where, &line);
+    return strbuf_take(&line);
+}
+
+void kept_files_warn_gone(struct look *look,
+                          const struct where *where,
+                          const json_t *trial,
+                          const char *name)
+{
+    const char *run = json_text(trial, "run_id");
+    AUTO_JSON json_t *shown = NULL;
+    if (trial == NULL || look_ask(look, "show", "ref", run, &shown, NULL) != ERR_OK) {
+        return;
+    }
+    long long number = json_int(trial, "number");
+    const char *cell = json_str(trial, "cell");
+    AUTO_FREE char *ref =
+        cell != NULL ? mem_strdup(run) : mem_printf("%s/%lld", name, number);
+    AUTO_FREE char *label = mem_printf("trial %lld%s%s", number,
+                                       cell != NULL ? " of " : "", text_or(cell, ""));
+    AUTO_FREE char *resume = command_for("resume", name, where);
+    AUTO_FREE char *reproduce = command_for("reproduce", ref, where);
+    warn_of_trial(look, &(struct subject){ shown, label, resume, reproduce }, run);
+}
+
+void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep)
+{
+    AUTO_JSON json_t *best = find_best(look, sweep);
+    AUTO_FREE char *id = mem_printf("%.8s", json_text(sweep, "id"));
+    const char *outdated =
+        json_str(json_object_get(sweep, "tags"), TAG_FILES_OUTDATED_AGENT);
+    if (outdated != NULL) {
+        output_say("%s", outdated);
+    }
+    kept_files_warn_gone(look, where, best, id);
 }

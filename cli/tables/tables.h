@@ -92,10 +92,14 @@ void kept_files_locate(struct look *look,
                        const json_t *sweep,
                        const char *name,
                        struct strbuf *out);
-/* Warns of files of the sweep that were discarded or that trials shared. */
-void kept_files_warn(struct look *look, const json_t *sweep);
-/* Suggests `reproduce` if files of `best`, a trial of the sweep `name`, are gone. */
-void kept_files_warn_gone(struct look *look, const json_t *best, const char *name);
+/* Warns of files that a trial of the sweep or matrix `name` wrote and that are not
+ * stored, and prints how to get them. `trial` may be NULL. */
+void kept_files_warn_gone(struct look *look,
+                          const struct where *where,
+                          const json_t *trial,
+                          const char *name);
+/* The same for the best trial of `sweep`. */
+void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep);
 
 /* ---- list.c: prints a paginated list of any length as a table. */
 

@@ -54,7 +54,9 @@ struct look {
     struct store_reader *reader; /* of a home */
     struct client *client;       /* of a coordinator */
     struct client *holder; /* of who holds the home, for files in its bucket … */
-    struct bucket_source source; /* … else that itself */
+    struct bucket_source source;                  /* … else that itself */
+    void (*on_received)(void *ctx, size_t bytes); /* NULL: nobody */
+    void *ctx;
 };
 
 /* ERR_STATE: the directory's sweeps are in a home that this machine cannot open. */
@@ -422,8 +424,17 @@ static enum err_code read_piece(struct look *look,
                                 : owner_explain(look->home, HOME_NAMES, code, err);
 }
 
+void look_on_received(struct look *look, void (*fn)(void *ctx, size_t bytes), void *ctx)
+{
+    look->on_received = fn;
+    look->ctx = ctx;
+}
+
 enum err_code look_receive(struct look *look, const char *hash, int fd, struct err *err)
 {
+    if (hash[0] == '\0') {
+        return err_set(err, ERR_NOTFOUND, "the file has not been stored yet");
+    }
     AUTO_STRBUF struct strbuf piece = STRBUF_INIT(ARTIFACT_READ_MAX);
     struct blob_sum *sum = blob_sum_create();
     struct blob_hash found;
@@ -436,6 +447,9 @@ enum err_code look_receive(struct look *look, const char *hash, int fd, struct e
             code = fsx_write_all(fd, piece.ptr, piece.len, err);
             blob_sum_add(sum, piece.ptr, piece.len);
             at += piece.len;
+        }
+        if (look->on_received != NULL) {
+            look->on_received(look->ctx, piece.len);
         }
     } while (code == ERR_OK && piece.len > 0);
     blob_sum_end(sum, &found);

@@ -86,6 +86,10 @@ enum err_code look_text(struct look *look,
                         json_t *args,
                         struct strbuf *out,
                         struct err *err) MUST_USE;
+/* Has look_receive report each chunk. */
+void look_on_received(struct look *look,
+                      void (*fn)(void *ctx, size_t bytes),
+                      void *ctx);
 /* Writes an artifact's or a package's bytes to fd; ERR_CORRUPT when they are others. */
 enum err_code
 look_receive(struct look *look, const char *hash, int fd, struct err *err) MUST_USE;

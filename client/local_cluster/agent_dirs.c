@@ -5,6 +5,7 @@
 
 #include "agent/batch/batch.h"
 #include "agent/checkpoint.h"
+#include "agent/depot.h"
 #include "agent/helper/stale_copies.h"
 #include "agent/identity.h"
 #include "base/json_reader.h"
@@ -130,6 +131,10 @@ static void remove_stale_copies_in(const char *parent, const char *prefix)
         if (str_starts(str_from(dir.name), str_from(prefix))
             && fsx_real_path(path, &real, NULL) == ERR_OK) {
             stale_copies_remove(real, identity_is_abandoned);
+            AUTO_FREE char *depot = fsx_path_join(real, DEPOT_NAME);
+            if (depot_has_unfinished(depot) && identity_is_abandoned(real)) {
+                depot_remove_unfinished(depot);
+            }
         }
     }
 }

@@ -100,8 +100,9 @@ struct local_workers {
     const char *pool;     /* that is still to be added */
     uint32_t connections; /* of the attachment, at the last response */
     bool is_agent_started, is_agent_lost, is_agent_refused, is_agent_closing;
-    enum local_end agent_end;                   /* last passed to the agent */
-    struct mono ending_since, cancelling_since; /* zero: not yet */
+    enum local_end agent_end; /* last passed to the agent */
+    bool found_staged_files;  /* in the home, when the command began */
+    struct mono ending_since, cancelling_since, storing_line_at; /* zero: not yet */
     uv_async_t wake;
     uv_thread_t thread;
     bool has_thread;

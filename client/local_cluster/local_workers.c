@@ -12,11 +12,14 @@
 #include "base/sys/log.h"
 #include "client/launch/launch.h"
 #include "coordinator/peers/peers.h"
+#include "store/staged.h"
 
 /* Batch systems give a job half a minute between TERM and KILL. */
 #define CANCEL_MS_MAX 60000
 /* While other commands run, the files that arrive may be theirs. */
 #define RECEIVE_MS_MAX 10000
+/* Between two lines about files that the command waits for. */
+#define STORING_LINE_MS 5000
 /* Between polls that the coordinator answers at once. */
 #define POLL_PAUSE_MS 100
 
@@ -168,8 +171,30 @@ static int64_t ms_since(struct mono *since)
     return mono_diff_ms(clock_mono(), *since);
 }
 
+static void report_storing(struct local_workers *self)
+{
+    const json_t *storing = json_object_get(self->status, "storing");
+    if (self->end != LOCAL_END_FINISH || storing == NULL
+        || ms_since(&self->storing_line_at) < STORING_LINE_MS) {
+        return;
+    }
+    const char *step = json_int(storing, "receive") > 0 ? "receive" : "hash";
+    char left[NUM_TEXT_SIZE];
+    num_format_size_about((uint64_t)json_int(storing, step), left);
+    AUTO_FREE char *line =
+        mem_printf("storing the trials' files: %s left to %s", left, step);
+    self->storing_line_at = clock_mono();
+    local_workers_say(self, json_int(storing, step) > 0
+                                ? line
+                                : "storing the trials' files: syncing the disk");
+}
+
 static bool awaits_files(struct local_workers *self)
 {
+    if (self->end == LOCAL_END_FINISH
+        && json_object_get(self->status, "storing") != NULL) {
+        return true;
+    }
     return self->end == LOCAL_END_FINISH && self->config.attachment.has_pool
            && self->cancelling_since.ns == 0 && json_flag(self->status, "receiving")
            && (json_int(self->status, "commands") == 1
@@ -252,6 +277,7 @@ static void check_status(struct local_workers *self)
         && !json_flag(self->status, "unsaved")) {
         local_workers_end(self, LOCAL_END_FINISH);
     }
+    report_storing(self);
     continue_ending(self, json_flag(self->poll.args, "cancel"));
 }
 
@@ -323,6 +349,7 @@ enum err_code local_workers_open(struct local_workers *self,
     log_set_level(LOG_LEVEL_WARN); /* of the agent */
     self->poller = thread_pool_create(&self->loop);
     self->held = held_sweeps_create(config->attachment.home);
+    self->found_staged_files = staged_exist(config->attachment.home);
     self->attachment = attachment_create(&config->attachment);
     enum err_code code = attachment_connect(self->attachment, err);
     struct attachment_state state = attachment_state(self->attachment);

@@ -185,9 +185,10 @@ enum err_code start_reach(const struct start_request *request,
     enum err_code code = request->sweep != NULL
                              ? resume(request, attachment, id, false, out, err)
                              : ERR_OK;
-    bool delivers = code == ERR_STATE && workers->agent != NULL
-                    && strcmp(json_text(earlier, "state"), "finished") == 0
-                    && agent_undelivered(workers->agent).files > 0;
+    bool delivers =
+        code == ERR_STATE && strcmp(json_text(earlier, "state"), "finished") == 0
+        && (workers->found_staged_files
+            || (workers->agent != NULL && agent_undelivered(workers->agent).files > 0));
     if (delivers) {
         *out = json_object_with("status", "finished");
         setup->warn(

@@ -78,6 +78,7 @@ void effect_fini(struct effect *effect)
     case FX_REGISTER:
     case FX_DRAINED:
     case FX_HELD:
+    case FX_STAGED:
     case FX_OFFER:
         return;
     case FX_KIND_NR:

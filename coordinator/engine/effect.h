@@ -36,6 +36,7 @@ enum effect_kind {
     FX_HELD,        /* a sweep has lost its holder, or has one again */
     FX_OFFER,       /* of the shell, not the engine: an agent offers a file, and what it
                        said before is to be on disk when it is answered */
+    FX_STAGED,      /* not from the engine: staged files have changed in the store */
     FX_KIND_NR
 };
 

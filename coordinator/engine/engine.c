@@ -400,6 +400,9 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
     case EV_REGISTERED:
         engine_on_registered(engine, event, effects);
         return;
+    case EV_FILES:
+        engine_on_files(engine, &event->as.files, effects);
+        return;
     case EV_SHUTDOWN:
         on_shutdown(engine, effects);
         return;
@@ -539,6 +542,11 @@ void engine_summary(const struct engine *engine,
         summary_out->best_value = sweep->best->value;
         summary_out->best_trial = sweep->best->number;
     }
+}
+
+bool engine_has_sweep(const struct engine *engine, uint32_t sweep)
+{
+    return engine_sweep(engine, sweep) != NULL;
 }
 
 const struct sweep_spec *engine_spec(const struct engine *engine, uint32_t sweep)

@@ -147,6 +147,8 @@ struct holder_status engine_holder_status(const struct engine *engine, uint64_t 
 /* The parsed spec of a sweep, for running its sampler; borrowed, immutable, valid for
  * the engine's life. */
 const struct sweep_spec *engine_spec(const struct engine *engine, uint32_t sweep);
+/* False once it has been deleted. */
+bool engine_has_sweep(const struct engine *engine, uint32_t sweep);
 
 /* What the sampler of the sweep with this key may look at when FX_SUGGEST names this
  * revision. Borrowed: valid and unchanged from FX_SUGGEST to its EV_SUGGESTED, and for

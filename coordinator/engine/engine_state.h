@@ -414,16 +414,19 @@ struct sweep {
     uint32_t stops_sent;     /* bit for each stop_reason sent to all its attempts */
     bool idle_gpus_warned;   /* its trials leave a job's GPUs idle */
     bool unkept_warned;     /* an outdated agent discards the files of working copies */
-    unsigned file_warnings; /* bits of those that became its tags, see retention.c */
-    bool spelling_warned;   /* an outdated agent has respelled a value */
-    unsigned open_warned;   /* bits 1 << enum open_warning */
-    uint64_t holder;        /* holds.c: who held it last; 0: not named */
-    bool is_adopted;        /* … only because it was there: others may take it */
-    uint64_t group;         /* … holder_group of that holder */
-    bool is_unheld;         /* … which is not there */
-    bool is_draining;       /* … or starts nothing new */
-    bool rest_notified;     /* FX_SWEEP_ENDED was sent for this state */
-    size_t at;              /* index in engine.active while it is there */
+    unsigned file_warnings; /* bits of those that became its tags, see kept_files.c */
+    bool has_size_forecast; /* of its files; in a matrix only in the first cell */
+    bool writes_to_home_disk; /* its trials do */
+    uint64_t refused_run;     /* named in the last warning about refused files */
+    bool spelling_warned;     /* an outdated agent has respelled a value */
+    unsigned open_warned;     /* bits 1 << enum open_warning */
+    uint64_t holder;          /* holds.c: who held it last; 0: not named */
+    bool is_adopted;          /* … only because it was there: others may take it */
+    uint64_t group;           /* … holder_group of that holder */
+    bool is_unheld;           /* … which is not there */
+    bool is_draining;         /* … or starts nothing new */
+    bool rest_notified;       /* FX_SWEEP_ENDED was sent for this state */
+    size_t at;                /* index in engine.active while it is there */
     struct heap_node due_node, ends_node; /* active_sweeps.c: while it is active, in
                                              engine.due and engine.time_ends … */
     struct heap_node gives_node, asks_node, short_node; /* … and among those of its

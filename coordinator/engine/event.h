@@ -41,6 +41,7 @@ enum event_kind {
     EV_POOL,       /* a user changes a pool of jobs */
     EV_POOL_SAID,  /* what FX_POOL came to */
     EV_REGISTERED, /* what FX_REGISTER came to */
+    EV_FILES,      /* a trial's large files are stored, or lack space */
     EV_SHUTDOWN,   /* nothing new starts; FX_DRAINED when nothing runs any more */
     EV_COLLECTING, /* peer passes on reports and logs that agents left in a shared
  directory, and nothing may be assigned; or it has finished */
@@ -65,6 +66,17 @@ struct ev_suggested {
     const uint64_t *cursor; /* sampler's cursor after each point */
     bool exhausted;         /* there are no more points than these */
     const char *error;      /* NULL, or why no point could be found */
+};
+
+struct ev_files {
+    uint32_t sweep, trial;
+    uint64_t run;
+    uint64_t shortage;   /* bytes that are missing to store them */
+    const char *refusal; /* why they stay where they are; NULL: they do not */
+    /* Once they are stored: */
+    uint64_t bytes;
+    uint64_t disk_free, quota_free;
+    bool is_on_home_disk; /* the trial wrote them there */
 };
 
 struct ev_registered {
@@ -246,6 +258,7 @@ struct event {
         struct ev_drain drain;
         struct ev_pool pool;
         struct ev_registered registered;
+        struct ev_files files;
         struct pool_answer pool_said;
         bool disk_full;
         bool collecting;

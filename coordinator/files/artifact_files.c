@@ -81,7 +81,9 @@ static uint64_t tidy_entry(const char *folder,
         || lstat(path, &status) != 0) {
         return 0;
     }
-    if (gc != NULL && (int64_t)status.st_mtime * 1000 < gc->before_ms) {
+    /* After a crash, its run may have the final hash already. */
+    bool awaits_hash = hash_is_provisional(name) && strlen(name) == BLOB_HEX_LEN;
+    if (gc != NULL && !awaits_hash && (int64_t)status.st_mtime * 1000 < gc->before_ms) {
         collect(gc, &hash, path, (uint64_t)status.st_size);
     }
     bool counts = strlen(name) == BLOB_HEX_LEN
@@ -167,20 +169,24 @@ void artifact_files_refuse(const char *dir,
                "then the file only seems to be late");
 }
 
-enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *err)
+uint64_t artifact_files_room(const char *home)
 {
     struct statvfs disk;
-    if (statvfs(home, &disk) != 0) {
-        return err_set_errno(err, errno, "cannot check the free space of '%s'", home);
+    if (statvfs(home, &disk) != 0 || reserve_is_in_use(home)) {
+        return 0;
     }
     uint64_t total = (uint64_t)disk.f_blocks * disk.f_frsize;
     uint64_t free = (uint64_t)disk.f_bavail * disk.f_frsize;
     uint64_t spare =
         total / SPARE_PART < SPARE_BYTES ? total / SPARE_PART : SPARE_BYTES;
-    return free > spare && bytes <= free - spare && !reserve_is_in_use(home)
+    return free > spare ? free - spare : 0;
+}
+
+enum err_code artifact_files_fit(const char *home, uint64_t bytes, struct err *err)
+{
+    return bytes < artifact_files_room(home)
                ? ERR_OK
-               : err_set(err, ERR_FULL,
-                         "the home's disk has no free space for artifacts");
+               : err_set(err, ERR_FULL, NO_ARTIFACT_SPACE);
 }
 
 enum err_code artifact_files_fit_quota(const char *home,

@@ -53,8 +53,10 @@ void artifact_files_refuse(const char *dir,
                            const struct blob_hash *hash,
                            const char *why);
 
-/* Checks that `bytes` more fit on the disk, the last part of which is reserved for the
- * store. Otherwise ERR_FULL with a message. */
+#define NO_ARTIFACT_SPACE "the home's disk has no free space for artifacts"
+/* The disk's free bytes, without those that are reserved for the database. */
+uint64_t artifact_files_room(const char *home);
+/* ERR_FULL unless so many fit there. */
 enum err_code
 artifact_files_fit(const char *home, uint64_t bytes, struct err *err) MUST_USE;
 

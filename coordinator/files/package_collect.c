@@ -19,6 +19,7 @@
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/files.h"
 #include "package/blob.h"
+#include "store/staged.h"
 #include "store/store.h"
 
 /* Between bringing a package and naming it lies one request; a person may interrupt it.
@@ -117,9 +118,12 @@ package_collect(const char *home, bool dry_run, json_t **answer_out, struct err 
         look_through(&collection, blobs);
         look_through_received(&collection, blobs);
         look_through_received(&collection, artifacts);
+        struct staged_removal staged = staged_collect(reader, dry_run);
         *answer_out = json_object();
-        json_put_i64(*answer_out, "files", (int64_t)(collection.files + gc.files));
-        json_put_i64(*answer_out, "bytes", (int64_t)(collection.bytes + gc.bytes));
+        json_put_i64(*answer_out, "files",
+                     (int64_t)(collection.files + gc.files + staged.files));
+        json_put_i64(*answer_out, "bytes",
+                     (int64_t)(collection.bytes + gc.bytes + staged.bytes));
     }
     store_reader_close(reader);
     map_str_fini(&collection.named);

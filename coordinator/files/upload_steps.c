@@ -4,6 +4,8 @@
  * folder of artifacts. Does not know whose turn it is, nor who hears of it. */
 #include "coordinator/files/uploads_internal.h"
 
+#include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/mem.h"
@@ -11,7 +13,9 @@
 #include "base/owned.h"
 #include "base/sys/fsx.h"
 #include "coordinator/files/artifact_files.h"
+#include "core/work_files.h"
 #include "store/claims.h"
+#include "store/staged.h"
 #include "store/store.h"
 
 void pieces_fini(struct pieces *pieces)
@@ -41,22 +45,129 @@ bool upload_is_over(const struct room *room, uint64_t quota)
     return quota != 0 && num_add_sat_u64(room->used_bytes, room->open_bytes) > quota;
 }
 
-static enum err_code check_room(const struct upload *upload, struct err *err)
+/* Without this file. */
+static uint64_t quota_free(const struct upload *upload)
 {
-    const struct uploads_config *config = upload->config;
-    uint64_t quota = upload->room.quota_bytes;
-    if (upload_is_over(&upload->room, quota)) {
+    const struct room *room = &upload->room;
+    uint64_t used = room->used_bytes + (room->open_bytes - upload->size);
+    return room->quota_bytes == 0     ? UINT64_MAX
+           : room->quota_bytes > used ? room->quota_bytes - used
+                                      : 0;
+}
+
+/* The bytes that are missing. Part of a model is of no use, so a staged file fits only
+ * together with the others of its run. `file` may be NULL. */
+static uint64_t find_shortage(const struct upload *upload,
+                              const struct trial_file *file,
+                              bool is_in_home,
+                              struct err *err)
+{
+    const char *home = upload->config->home;
+    bool drains = upload->config->drains;
+    uint64_t quota = is_in_home && drains ? UINT64_MAX : quota_free(upload);
+    uint64_t disk =
+        is_in_home ? UINT64_MAX
+                   : artifact_files_room(home) + staged_arrived(home, upload->hash.hex);
+    uint64_t room = quota < disk ? quota : disk;
+    uint64_t needed = upload->size;
+    if (file != NULL && hash_is_provisional(file->hash) && !drains && room != UINT64_MAX
+        && staged_measure(*upload->reader, file->run, false).staged > room) {
+        uint64_t absent = staged_measure(*upload->reader, file->run, true).absent;
+        needed = absent > needed ? absent : needed;
+    }
+    if (needed > quota) {
         char text[NUM_TEXT_SIZE];
-        (void)num_format_size_bytes(quota, text);
-        return err_set(err, ERR_FULL, "the quota of %s for artifacts is used up", text);
+        (void)num_format_size_bytes(upload->room.quota_bytes, text);
+        err_set(err, ERR_FULL, "the quota of %s for artifacts is used up", text);
+    } else if (needed > disk) {
+        err_set(err, ERR_FULL, NO_ARTIFACT_SPACE);
     }
-    /* The rest is for files that were asked for, which a workflow may be waiting for.
-     */
-    if (upload->is_optional && upload_is_over(&upload->room, (quota + 1) / 2)) {
-        return err_set(err, ERR_FULL,
-                       "such files may use only half of --artifact-quota");
+    return needed > room ? needed - room : 0;
+}
+
+static void
+report_on(struct upload *upload, const struct trial_file *file, struct ev_files files)
+{
+    files.sweep = file->sweep;
+    files.trial = file->trial;
+    files.run = file->run;
+    upload->outcome.files = files;
+}
+
+/* `file` may be NULL. */
+static enum err_code
+refuse_file(struct upload *upload, const struct trial_file *file, const struct err *why)
+{
+    AUTO_FREE char *dir = claim_upload_dir(upload->config->home, upload->sender);
+    artifact_files_refuse(dir, &upload->hash, why->msg);
+    if (file != NULL && hash_is_provisional(file->hash) && !upload->config->drains) {
+        AUTO_FREE char *place = staged_place(*upload->reader, file);
+        upload->refusal = place != NULL
+                              ? mem_printf("%s; they stay in '%s'", why->msg, place)
+                              : mem_printf("%s; they stay on its agent", why->msg);
+        report_on(upload, file, (struct ev_files){ .refusal = upload->refusal });
     }
-    return artifact_files_fit(config->home, upload->size, err);
+    return why->code;
+}
+
+/* It is synced when it is hashed. HOME/artifacts may be a link to another disk. */
+static enum err_code
+move_into_store(const struct upload *upload, const char *from, struct err *err)
+{
+    AUTO_FREE char *dir = artifact_files_dir(upload->config->home);
+    AUTO_FREE char *to = blob_path(dir, &upload->hash);
+    AUTO_FREE char *parent = mem_strndup(to, (size_t)(text_base_name(to) - to));
+    AUTO_FREE char *part = mem_printf("%s.part", to);
+    enum err_code code = fsx_mkdirs(parent, 0700, err);
+    if (code == ERR_OK && rename(from, to) != 0) {
+        unlink(part);
+        code = fsx_copy_file(from, part, err);
+        code = code == ERR_OK ? blob_keep_file(dir, part, &upload->hash, err) : code;
+    }
+    unlink(part);
+    if (code == ERR_OK) {
+        fsx_remove_with_parents(from, STAGING_DIR);
+    }
+    return code;
+}
+
+/* Checks the space for a wanted file, and takes it if it is staged in the home. */
+static enum err_code admit_file(struct upload *upload, struct err *err)
+{
+    AUTO_TRIAL_FILES struct trial_file_list found =
+        trial_files_find(*upload->reader, upload->hash.hex);
+    const struct trial_file *file = found.items.len > 0 ? &found.items.ptr[0] : NULL;
+    bool is_staged = file != NULL && hash_is_provisional(file->hash);
+    struct stat status;
+    bool is_in_home =
+        is_staged && lstat(file->staged_path, &status) == 0 && S_ISREG(status.st_mode);
+    if (is_staged
+        && (is_in_home ? (uint64_t)status.st_size : upload->size) != file->size) {
+        err_set(err, ERR_STATE, "a file was changed or removed after its trial ended");
+        upload->outcome.unwanted = upload->size == 0;
+        return upload->outcome.unwanted ? ERR_OK : refuse_file(upload, file, err);
+    }
+    uint64_t shortage = find_shortage(upload, file, is_in_home, err);
+    if (shortage > 0 && file != NULL && upload->may_make_room) {
+        report_on(upload, file, (struct ev_files){ .shortage = shortage });
+        return ERR_FULL;
+    }
+    if (shortage > 0
+        || (is_in_home && move_into_store(upload, file->staged_path, err) != ERR_OK)) {
+        return refuse_file(upload, file, err);
+    }
+    if (is_staged) {
+        report_on(
+            upload, file,
+            (struct ev_files){ .is_on_home_disk = is_in_home,
+                               .quota_free = upload->config->drains
+                                                 ? UINT64_MAX
+                                                 : quota_free(upload) - upload->size });
+    }
+    AUTO_FREE char *dir = claim_upload_dir(upload->config->home, upload->sender);
+    artifact_files_refuse(dir, &upload->hash, NULL);
+    upload->outcome.whole = is_in_home;
+    return ERR_OK;
 }
 
 /* Moves a sender's verified file to those of everybody else. The empty part shows until
@@ -94,13 +205,12 @@ static enum err_code run_open(struct upload *upload, struct err *err)
         outcome->whole = true;
         return ERR_OK;
     }
-    upload->is_optional = store_artifact_is_optional(*upload->reader, upload->hash.hex);
+
     uint64_t quota =
         store_artifact_quota(*upload->reader, upload->hash.hex, room->quotas);
     room->quota_bytes = quota != 0 ? quota : room->quota_bytes;
-    code = check_room(upload, err);
-    if (code != ERR_OK) {
-        artifact_files_refuse(dir, &upload->hash, err->msg);
+    code = admit_file(upload, err);
+    if (code != ERR_OK || outcome->whole || outcome->unwanted) {
         return code;
     }
     code = blob_part_open(dir, &upload->hash, upload->size, &upload->part, err);
@@ -124,12 +234,11 @@ static enum err_code run_write(struct upload *upload, struct err *err)
         code = code == ERR_OK ? publish(upload, err) : code;
         upload->outcome.whole = code == ERR_OK;
     }
-    if (code != ERR_OK && code != ERR_CORRUPT && upload->is_optional) {
-        AUTO_FREE char *dir = claim_upload_dir(upload->config->home, upload->sender);
-        AUTO_FREE char *file = blob_path(dir, &upload->hash);
-        AUTO_FREE char *part = mem_printf("%s.part", file);
-        unlink(part); /* nobody will send the rest */
-        artifact_files_refuse(dir, &upload->hash, err->msg);
+    if (code == ERR_NOTFOUND && hash_is_provisional(upload->hash.hex)) {
+        upload->outcome.whole = true; /* the store has deleted it meanwhile */
+        code = ERR_OK;
+    } else if (code != ERR_OK && code != ERR_CORRUPT) {
+        code = refuse_file(upload, NULL, err);
     }
     upload->outcome.have = blob_part_have(upload->part);
     pieces_fini(&upload->writing);
@@ -140,11 +249,12 @@ static enum err_code run_write(struct upload *upload, struct err *err)
 static enum err_code run_check(struct upload *upload, struct err *err)
 {
     enum err_code code = ask_wanted(upload, err);
+    /* hasher.c removes those with a provisional hash, and may have replaced it already.
+     */
+    upload->outcome.unwanted &= !hash_is_provisional(upload->hash.hex);
     if (code == ERR_OK && upload->outcome.unwanted) {
         artifact_files_release(upload->config->home, &upload->hash);
     }
-    AUTO_FREE char *dir = claim_upload_dir(upload->config->home, upload->sender);
-    artifact_files_refuse(dir, &upload->hash, NULL);
     upload->outcome.unwanted = upload->outcome.unwanted && upload->sender == NULL;
     return code;
 }

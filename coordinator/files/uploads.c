@@ -18,26 +18,22 @@
 #include "base/num.h"
 #include "base/owned.h"
 #include "base/str.h"
+#include "core/work_files.h"
 #include "store/claims.h"
 #include "store/store.h"
 
 /* Files written at once: more would only move the disk's head. */
 #define WRITERS_MAX 2
-/* A full quota is counted again after this: runs may have let go of files. */
+/* For this long after a refusal, small files are refused without a new count of the
+ * quota, and without making room: thousands of them may follow. */
 #define COUNT_AGAIN_MS 10000
 /* An agent offers its next file within this time of the last answer. */
 #define NEXT_OFFER_MS 200
 
-struct offer {
-    uint64_t peer;
-    struct blob_hash hash;
-    uint64_t size;
-};
-
 struct uploads {
     struct uploads_config config;
     struct map_str open; /* hash and sender → struct upload */
-    VEC(struct offer) waiting;
+    VEC(struct upload_offer) waiting;
     struct list askers;  /* uploads whose step asks the store */
     struct list writers; /* … writes */
     bool asking;
@@ -46,7 +42,8 @@ struct uploads {
     struct mono now; /* of the last call from outside */
     uint64_t received_bytes;
     bool counted;
-    struct mono counted_at;
+    struct mono refused_at;     /* after a new count */
+    struct map_str making_room; /* hashes whose offer is to be repeated */
     struct quota quota;
     struct store_reader *reader; /* of the step that asks, one at a time */
 };
@@ -59,7 +56,7 @@ static void answer_one(struct upload *upload, uint64_t peer, struct upload_answe
     const struct uploads *uploads = upload->owner;
     what.hash = upload->hash;
     what.sender = upload->sender;
-    if (peer != 0 && !uploads->cancelled) {
+    if ((peer != 0 || what.whole) && !uploads->cancelled) {
         uploads->config.answer(uploads->config.ctx, peer, &what);
     }
 }
@@ -76,11 +73,14 @@ static void answer_all(struct upload *upload, struct upload_answer what)
 /* ---- life of an upload -------------------------------------------------------------
  */
 
-static char *sender_of(const struct uploads *uploads, uint64_t peer)
+static char *
+sender_of(const struct uploads *uploads, uint64_t peer, const struct blob_hash *hash)
 {
     const struct uploads_config *config = &uploads->config;
     char sender[CLAIM_SENDER_LEN + 1];
-    return config->sender != NULL && config->sender(config->ctx, peer, sender)
+    /* A provisional hash gives no access to the files of others. */
+    return config->sender != NULL && !hash_is_provisional(hash->hex)
+                   && config->sender(config->ctx, peer, sender)
                ? mem_strdup(sender)
                : NULL;
 }
@@ -93,7 +93,7 @@ static char *key_of(const struct blob_hash *hash, const char *sender)
 static struct upload *
 upload_find(const struct uploads *uploads, uint64_t peer, const struct blob_hash *hash)
 {
-    AUTO_FREE char *sender = sender_of(uploads, peer);
+    AUTO_FREE char *sender = sender_of(uploads, peer, hash);
     AUTO_FREE char *key = key_of(hash, sender);
     return map_str_get(&uploads->open, str_from(key));
 }
@@ -105,6 +105,7 @@ static void upload_free(struct upload *upload)
     pieces_fini(&upload->writing);
     vec_fini(&upload->others);
     mem_free(upload->sender);
+    mem_free(upload->refusal);
     json_decref(upload->room.quotas);
     mem_free(upload);
 }
@@ -119,7 +120,7 @@ static void upload_queue(struct upload *upload, enum step step)
                   &upload->node);
 }
 
-static void upload_open(struct uploads *uploads, const struct offer *offer)
+static void upload_open(struct uploads *uploads, const struct upload_offer *offer)
 {
     ASSERT(upload_find(uploads, offer->peer, &offer->hash) == NULL);
     struct upload *upload = mem_alloc(sizeof *upload);
@@ -130,7 +131,7 @@ static void upload_open(struct uploads *uploads, const struct offer *offer)
     upload->size = offer->size;
     upload->peer = offer->peer;
     upload->heard = uploads->now;
-    upload->sender = sender_of(uploads, offer->peer);
+    upload->sender = sender_of(uploads, offer->peer, &offer->hash);
     AUTO_FREE char *key = key_of(&upload->hash, upload->sender);
     map_str_set(&uploads->open, str_from(key), upload);
     upload_queue(upload, STEP_OPEN);
@@ -157,10 +158,13 @@ static void upload_close(struct upload *upload)
 static void upload_refuse(struct upload *upload, const struct err *err)
 {
     struct uploads *uploads = upload->owner;
-    if (upload->is_optional) {
-        answer_all(upload, (struct upload_answer){ .refused = ERR_NOTFOUND });
+    if (upload->outcome.files.shortage > 0) {
+        map_str_set(&uploads->making_room, str_from(upload->hash.hex), uploads);
         upload_close(upload);
         return;
+    }
+    if (upload->room.count || upload->room.quota_bytes == 0) {
+        uploads->refused_at = uploads->now;
     }
     if (!uploads->no_room_told) {
         uploads->no_room_told = true;
@@ -198,6 +202,10 @@ static void upload_go_on(struct upload *upload)
 static void on_opened(struct upload *upload, const struct outcome *outcome)
 {
     upload->owner->no_room_told = false;
+    if (outcome->files.is_on_home_disk) {
+        quota_reserve(&upload->owner->quota, &upload->hash, upload->size);
+        quota_release(&upload->owner->quota, &upload->hash, upload->size, true);
+    }
     if (outcome->unwanted || outcome->whole) {
         upload_done(upload, outcome->unwanted);
         return;
@@ -256,10 +264,10 @@ static struct upload *find_silent(const struct uploads *uploads)
     return NULL;
 }
 
-static void offer_wait(struct uploads *uploads, const struct offer *offer)
+static void offer_wait(struct uploads *uploads, const struct upload_offer *offer)
 {
     for (size_t i = 0; i < uploads->waiting.len; i++) {
-        const struct offer *known = &uploads->waiting.ptr[i];
+        const struct upload_offer *known = &uploads->waiting.ptr[i];
         if (known->peer == offer->peer && blob_hash_eq(&known->hash, &offer->hash)) {
             return;
         }
@@ -273,6 +281,9 @@ static void offer_wait(struct uploads *uploads, const struct offer *offer)
 static void offer_again(struct upload *upload, uint64_t peer)
 {
     struct mono now = upload->owner->now;
+    if (peer == 0) {
+        return;
+    }
     if (upload->peer == peer || is_silent(upload, now)) {
         upload->peer = peer;
         upload->heard = now;
@@ -290,7 +301,7 @@ static void offer_again(struct upload *upload, uint64_t peer)
 }
 
 /* Opens the file, or joins those who have it. */
-static void offer_take(struct uploads *uploads, const struct offer *offer)
+static void offer_take(struct uploads *uploads, const struct upload_offer *offer)
 {
     struct upload *upload = upload_find(uploads, offer->peer, &offer->hash);
     if (upload != NULL) {
@@ -313,7 +324,7 @@ static void offers_take(struct uploads *uploads)
         if (map_str_len(&uploads->open) >= UPLOADS_OPEN_MAX) {
             return;
         }
-        struct offer offer = uploads->waiting.ptr[0];
+        struct upload_offer offer = uploads->waiting.ptr[0];
         vec_remove_at(&uploads->waiting, 0);
         offer_take(uploads, &offer);
     }
@@ -324,13 +335,14 @@ static void offers_take(struct uploads *uploads)
 
 /* The first time the folder is counted; counted again when the quota seems
  * to be used up, as runs may have let go of files. */
-static struct room room_now(const struct uploads *uploads, uint64_t size)
+static struct room
+room_now(const struct uploads *uploads, const struct upload *upload, bool again)
 {
     const struct uploads_config *config = &uploads->config;
     struct room room = { .quota_bytes = config->quota_bytes,
                          .used_bytes = uploads->quota.stored_bytes,
-                         .open_bytes =
-                             num_add_sat_u64(uploads->quota.reserved_bytes, size) };
+                         .open_bytes = num_add_sat_u64(uploads->quota.reserved_bytes,
+                                                       upload->size) };
     room.quotas =
         config->quotas != NULL ? config->quotas(config->ctx, &room.quota_bytes) : NULL;
     uint64_t least = room.quota_bytes;
@@ -340,13 +352,25 @@ static struct room room_now(const struct uploads *uploads, uint64_t size)
     {
         least = quota_smaller(least, (uint64_t)json_integer_value(quota));
     }
-    bool again = config->drains
-                 || mono_diff_ms(uploads->now, uploads->counted_at) >= COUNT_AGAIN_MS;
-    room.count = !uploads->counted || (again && upload_is_over(&room, least));
+    room.count = !uploads->counted
+                 || ((again || config->drains) && upload_is_over(&room, least))
+                 || (least != 0 && hash_is_provisional(upload->hash.hex));
     if (room.count) {
         quota_count_begin(&uploads->quota, &room.recount);
     }
     return room;
+}
+
+static void prepare_open(struct upload *upload)
+{
+    struct uploads *uploads = upload->owner;
+    bool is_repeated =
+        map_str_del(&uploads->making_room, str_from(upload->hash.hex)) != NULL;
+    bool may_fit = upload->size >= STAGED_BYTES_MIN || uploads->refused_at.ns == 0
+                   || mono_diff_ms(uploads->now, uploads->refused_at) >= COUNT_AGAIN_MS;
+    upload->may_make_room = may_fit && !is_repeated && !uploads->config.drains
+                            && uploads->config.trial_file != NULL;
+    upload->room = room_now(uploads, upload, may_fit || is_repeated);
 }
 
 static void upload_run(uv_work_t *work)
@@ -360,7 +384,7 @@ static void upload_start(struct upload *upload)
 {
     upload->outcome = (struct outcome){ .code = ERR_OK };
     if (upload->step == STEP_OPEN) {
-        upload->room = room_now(upload->owner, upload->size);
+        prepare_open(upload);
     } else if (upload->step == STEP_WRITE) {
         upload->writing = upload->pieces;
         upload->pieces = (struct pieces){ 0 };
@@ -397,7 +421,7 @@ static void turn_end(struct uploads *uploads, struct upload *upload)
     uploads->asking = false;
     if (upload->step == STEP_OPEN && upload->room.count) {
         uploads->counted = true;
-        uploads->counted_at = uploads->now;
+
         quota_count_end(&uploads->quota, &upload->room.recount,
                         upload->room.used_bytes);
     }
@@ -413,6 +437,11 @@ static void upload_ran(uv_work_t *work, int status)
     bool failed = outcome.code != ERR_OK && outcome.code != ERR_CORRUPT;
     turn_end(uploads, upload);
     upload->busy = false;
+    if (outcome.files.run != 0 && !uploads->cancelled
+        && uploads->config.trial_file != NULL) {
+        const struct upload_offer offer = { upload->peer, upload->hash, upload->size };
+        uploads->config.trial_file(uploads->config.ctx, &offer, &outcome.files);
+    }
     if (uploads->cancelled) {
         upload_close(upload);
         uploads->config.ended(uploads->config.ctx);
@@ -435,7 +464,7 @@ void uploads_offer(struct uploads *uploads,
                    uint64_t size,
                    struct mono now)
 {
-    struct offer offer = { .peer = peer, .hash = *hash, .size = size };
+    struct upload_offer offer = { .peer = peer, .hash = *hash, .size = size };
     uploads->now = now;
     if (uploads->cancelled) {
         return;
@@ -604,6 +633,7 @@ void uploads_destroy(struct uploads *uploads)
     map_str_destroy_all(&uploads->open, upload_free);
     vec_fini(&uploads->waiting);
     quota_fini(&uploads->quota);
+    map_str_fini(&uploads->making_room);
     if (uploads->reader != NULL) {
         store_reader_close(uploads->reader);
     }

@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "base/json.h"
 #include "base/times.h"
+#include "coordinator/engine/event.h"
 #include "package/blob.h"
 
 struct uv_loop_s;
@@ -26,6 +27,12 @@ struct uploads;
 #define UPLOADS_WAITING_MAX 10000
 /* An agent that has not said anything of its file for so long makes room for others. */
 #define UPLOADS_SILENCE_MS 30000
+
+struct upload_offer {
+    uint64_t peer; /* 0: none, for a file that is staged in the home */
+    struct blob_hash hash;
+    uint64_t size;
+};
 
 /* Answer to an agent. */
 struct upload_answer {
@@ -46,12 +53,19 @@ struct uploads_config {
     /* May be NULL, or return NULL. {sweep id: the quota for its files, INT64_MAX:
      * none}. It may replace *others_out, the quota for all other files. */
     json_t *(*quotas)(void *ctx, uint64_t *others_out);
+    /* For a whole file also without a peer. */
     void (*answer)(void *ctx, uint64_t peer, const struct upload_answer *answer);
     /* May be NULL. True for a peer that must send each file in full, apart from all
      * other senders (store/claims.h). */
     bool (*sender)(void *ctx, uint64_t peer, char *sender_out);
     /* A file that was refused for lack of room, once until there is some again. */
     void (*no_room)(void *ctx, const char *why);
+    /* May be NULL. A trial's file lacks space, or one with a provisional hash was
+     * accepted. After a shortage the peer gets no answer: make room, and repeat its
+     * offer. */
+    void (*trial_file)(void *ctx,
+                       const struct upload_offer *offer,
+                       const struct ev_files *files);
     /* After uploads_cancel, when something on the pool has ended. */
     void (*ended)(void *ctx);
     void *ctx;

@@ -45,6 +45,7 @@ struct outcome {
     struct err err;
     bool unwanted, whole;
     uint64_t have;
+    struct ev_files files; /* run 0: there is nothing to report */
 };
 
 struct upload {
@@ -62,9 +63,10 @@ struct upload {
     uint64_t next;        /* byte behind the last piece taken */
     struct pieces pieces; /* taken, not yet given to a step */
     enum step step;
-    bool is_optional; /* it is discarded rather than held on its agent */
-    bool reserved;    /* it has a share of the quota */
-    bool busy;        /* a step runs or waits for its turn */
+    bool may_make_room; /* if it does not fit, before it is refused */
+    char *refusal;      /* owned; for `outcome` */
+    bool reserved;      /* it has a share of the quota */
+    bool busy;          /* a step runs or waits for its turn */
     /* of the running step */
     uv_work_t work;
     struct blob_part *part;

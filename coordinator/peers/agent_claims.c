@@ -6,6 +6,7 @@
 #include "coordinator/access/current.h"
 #include "coordinator/coordinator_internal.h"
 #include "coordinator/files/files.h"
+#include "coordinator/files/staging.h"
 #include "proto/invites.h"
 #include "proto/wire/wire.h"
 #include "store/store.h"
@@ -36,7 +37,7 @@ bool agent_claims_sender(void *ctx, uint64_t peer, char out[CLAIM_SENDER_LEN + 1
 static char *claim_in_note(const struct rec_note *note, const char *sender)
 {
     AUTO_JSON json_t *value = NULL;
-    if (note->kind == NOTE_FILE) {
+    if (note->kind == NOTE_FILE && !hash_is_provisional(note->value)) {
         return mem_printf("%s:%s", note->value, sender);
     }
     if (note->kind != NOTE_REQUEST || endpoint_named(note->name) != EP_ARTIFACT_KEEP
@@ -97,7 +98,9 @@ static void on_confirmed(void *ctx, uint64_t peer, struct track_op *op)
 void agent_claims_respond(void *ctx, uint64_t peer, const struct upload_answer *answer)
 {
     struct coordinator *c = ctx;
-    if (answer->whole && c->offloader != NULL) {
+    if (answer->whole && hash_is_provisional(answer->hash.hex)) {
+        hasher_add(c->hasher, &answer->hash);
+    } else if (answer->whole && c->offloader != NULL) {
         offloader_kick(c->offloader);
     }
     if (!answer->whole || answer->sender == NULL) {

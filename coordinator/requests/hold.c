@@ -29,6 +29,7 @@
 #include "coordinator/collector.h"
 #include "coordinator/engine/explain/explain.h"
 #include "coordinator/engine/selection.h"
+#include "coordinator/files/staging.h"
 #include "coordinator/hold_tasks.h"
 #include "coordinator/peers/links.h"
 #include "coordinator/peers/replies.h"
@@ -200,6 +201,7 @@ void hold_respond(struct coordinator *c, struct hold *hold)
     }
     json_put_i64(response, "commands", (int64_t)c->holds.list.len);
     json_put_bool(response, "receiving", uploads_are_active(c->uploads, clock_mono()));
+    staging_put_progress(c->staging, hold, response);
     json_put_bool(response, "disk_full", c->disk != DISK_OK);
     json_put_bool(response, "unsaved", c->disk == DISK_BLOCKED);
     const struct pending pending = { .peer = hold->peer, .id = hold->request };

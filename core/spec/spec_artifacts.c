@@ -108,14 +108,6 @@ void spec_read_keep_files(struct spec_item item, struct sweep_spec *spec)
     spec->project.keeps_files = keep->given && keep->best > 0;
 }
 
-uint64_t sweep_spec_kept_bytes(const struct sweep_spec *spec)
-{
-    uint64_t trials = sweep_spec_trials(spec);
-    uint64_t best = spec->keep_files.best;
-    uint64_t shares = trials > 0 && trials < best ? trials : best;
-    return shares > 0 ? spec->keep_files.bytes / shares : 0;
-}
-
 static void print_keep_files(const struct keep_files *keep, struct strbuf *out)
 {
     char size[NUM_TEXT_SIZE];

@@ -422,9 +422,6 @@ const struct env_source *sweep_spec_env(const struct sweep_spec *spec);
 /* Bits 1 << enum notify_event: somebody is to be told of it. */
 unsigned sweep_spec_notifies(const struct sweep_spec *spec);
 
-/* One trial's share of keep_files.bytes; 0: no files are kept. */
-uint64_t sweep_spec_kept_bytes(const struct sweep_spec *spec);
-
 /* True when a rule of early stopping is in force. */
 bool sweep_spec_stops(const struct sweep_spec *spec);
 

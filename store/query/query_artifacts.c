@@ -15,9 +15,9 @@
 #include "base/mem.h"
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
-#include "core/work_files.h"
 #include "store/claims.h"
 #include "store/offloaded.h"
+#include "store/staged.h"
 #include "store/store.h"
 #include "store/track/registry.h"
 
@@ -53,7 +53,11 @@ static void put_state(const struct store_reader *reader,
     if (sender != NULL) {
         json_put_str(object, "sender", sender);
     }
-    if (sender == NULL && (local || offloaded_find(reader->home, hex, NULL))) {
+    if (local && hash_is_provisional(hex)) {
+        json_put_str(object, "staged", file);
+    }
+    if (sender == NULL && !hash_is_provisional(hex)
+        && (local || offloaded_find(reader->home, hex, NULL))) {
         json_put_str(object, "state", "here");
         if (!local) {
             json_put_str(object, "place", "bucket");
@@ -62,9 +66,14 @@ static void put_state(const struct store_reader *reader,
         json_put_str(object, "state", "refused");
         json_put_str(object, "cause", strbuf_cstr(&why));
     } else {
-        bool begun = stat(part, &status) == 0;
+        bool begun = local || stat(part, &status) == 0;
         json_put_str(object, "state", "coming");
         json_put_i64(object, "have", begun ? (int64_t)status.st_size : 0);
+    }
+    if (!local && (stat(refused, &status) == 0 || stat(part, &status) == 0)) {
+        json_put_i64(object, "state_time",
+                     status.st_mtim.tv_sec * MS_PER_S
+                         + status.st_mtim.tv_nsec / NS_PER_MS);
     }
 }
 
@@ -85,8 +94,14 @@ static json_t *file_json(const struct store_reader *reader, struct stmt *row)
         char hex[2 * ARTIFACT_HASH_BYTES + 1];
         memcpy(hash.bytes, bytes, sizeof hash.bytes);
         artifact_hash_print(&hash, hex);
-        json_put_str(object, "hash", hex);
+        json_put_optional(object, "hash", hash_is_provisional(hex) ? NULL : hex);
         put_state(reader, hex, sender, object);
+        if (hash_is_provisional(hex)) {
+            AUTO_FREE char *path =
+                staged_path(reader->home, json_text(object, "run_id"),
+                            col_i64(row, COL_ATTEMPT), col_text(row, COL_PATH));
+            json_put_optional(object, "staged", fsx_exists(path) ? path : NULL);
+        }
     }
     return object;
 }
@@ -205,21 +220,6 @@ enum err_code store_artifact_wanted(struct store_reader *reader,
     }
     *wanted_out = artifact_is_wanted(&reader->db, &key);
     return db_end(&reader->db, err);
-}
-
-bool store_artifact_is_optional(struct store_reader *reader, const char *hash)
-{
-    struct artifact_hash key;
-    if (!artifact_hash_parse(hash, &key)) {
-        return false;
-    }
-    struct stmt *row = stmt_use(&reader->db, SQL_ARTIFACT_OPTIONAL);
-    bind_blob(row, key.bytes, sizeof key.bytes);
-    bind_text(row, WORK_FILES_PATTERN);
-    bind_text(row, CHECKPOINT_FILES_PATTERN);
-    bool is_optional = stmt_next(row) && col_i64(row, 0) != 0;
-    stmt_end(row);
-    return db_end(&reader->db, NULL) == ERR_OK && is_optional;
 }
 
 /* Of the nearest sweep above the run that has one; 0: there is none. */

@@ -62,6 +62,7 @@ static const char *state_set_by(const struct record *record)
     case REC_POOL:
     case REC_JOB:
     case REC_POINTS:
+    case REC_FILES_RANKED:
     case REC_NOTES:
     case REC_LOG:
     case REC_MARK:

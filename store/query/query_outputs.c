@@ -4,7 +4,6 @@
 #include "store/query/subject.h"
 
 #include <math.h>
-#include <sys/stat.h>
 
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -12,7 +11,6 @@
 #include "core/output_names.h"
 #include "core/record.h"
 #include "core/states.h"
-#include "store/claims.h"
 
 /* An output of which nothing has arrived for so long counts as lost. */
 #define UPLOAD_SILENCE_MS ((int64_t)120 * MS_PER_S)
@@ -205,21 +203,6 @@ static void put_model(const struct result *result)
 
 /* ---- the trial's files ---- */
 
-/* When the file with that suffix beside an artifact was last written; 0: it is absent.
- */
-static int64_t
-written_ms(const struct result *result, const json_t *file, const char *suffix)
-{
-    const char *hex = json_text(file, "hash");
-    struct stat status;
-    AUTO_FREE char *dir =
-        claim_upload_dir(result->reader->home, json_str(file, "sender"));
-    AUTO_FREE char *path = mem_printf("%s/%.2s/%s%s", dir, hex, hex, suffix);
-    return stat(path, &status) == 0
-               ? status.st_mtim.tv_sec * MS_PER_S + status.st_mtim.tv_nsec / NS_PER_MS
-               : 0;
-}
-
 /* Agents offer their files again to each new coordinator, so only what happened since
  * its start shows that a file will not arrive. `what` names the file in messages. */
 static void check_arrival(const struct result *result, json_t *file, const char *what)
@@ -233,15 +216,15 @@ static void check_arrival(const struct result *result, json_t *file, const char 
     int64_t now_ms = clock_wall().ms;
     int64_t started_ms =
         store_reader_is_held(result->reader) ? stmt_i64(&row, 0) : now_ms;
-    int64_t received_ms = written_ms(result, file, ".part");
+    int64_t changed_ms = json_int(file, "state_time");
     int64_t since_ms = now_ms - UPLOAD_SILENCE_MS;
-    int64_t refused_ms = written_ms(result, file, ".refused");
-    if (refused_ms >= started_ms && refused_ms >= received_ms) {
+    if (strcmp(json_text(file, "state"), "refused") == 0 && changed_ms >= started_ms) {
         set_state(result, "refused",
                   mem_printf("%s was not stored: %s; free space or raise "
                              "--artifact-quota, then run the command again",
                              what, json_text(file, "cause")));
-    } else if (started_ms < since_ms && received_ms < since_ms
+    } else if (json_str(file, "staged") == NULL && started_ms < since_ms
+               && changed_ms < since_ms
                && json_int(result->trial, "end_time") < since_ms) {
         set_state(result, "removed", mem_printf("%s was lost or never arrived", what));
     } else {

@@ -64,7 +64,8 @@ static void list_folder(const char *path, struct names *out)
     struct blob_hash hash;
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {
-        if (blob_hash_parse(str_from(dir.name), &hash)) {
+        if (blob_hash_parse(str_from(dir.name), &hash)
+            && !hash_is_provisional(hash.hex)) {
             vec_push(&out->items, mem_strdup(dir.name));
         }
     }

@@ -167,6 +167,8 @@ void pin_check(struct track *t,
                const json_t *protection);
 /* Does nothing if the files are pinned already, or cannot be. */
 void pin_write(struct track *t, int64_t model, int64_t version);
+/* A file of the pin with that key in `artifacts` has got its final hash. */
+void pin_update_digest(struct db *db, uint64_t key);
 /* Pins a new version if the home has users, or if it was made of pinned files. */
 void pin_inherit(struct track *t, int64_t model, int64_t version);
 /* Releases the files of a version; 0: of the whole model. */

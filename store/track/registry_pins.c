@@ -186,6 +186,15 @@ copy_files(struct db *db, int64_t model, int64_t version, const struct files *fi
     stmt_do(stmt);
 }
 
+void pin_update_digest(struct db *db, uint64_t key)
+{
+    CLEANUP(files_fini) struct files files = { .key = key, .path = mem_strdup("") };
+    compute_digest(db, &files);
+    struct stmt *stmt = stmt_of(db, SQL_PIN_DIGEST_PUT, key);
+    bind_text(stmt, files.digest);
+    stmt_do(stmt);
+}
+
 void pin_write(struct track *t, int64_t model, int64_t version)
 {
     CLEANUP(files_fini) struct files files = files_find(t, model, version);

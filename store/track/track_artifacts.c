@@ -172,16 +172,31 @@ static void find_of_version(struct track *t)
     find(t);
 }
 
+/* In runs, and in the model versions that have pinned their files meanwhile. */
+static void
+replace_hash(struct db *db, const struct claim *old, const struct claim *hash)
+{
+    struct stmt *row = stmt_use(db, SQL_ARTIFACT_REHASH);
+    bind_blob(row, old->bytes, old->len);
+    bind_blob(row, hash->bytes, hash->len);
+    while (stmt_next(row)) {
+        if (col_i64(row, 0) < 0) {
+            pin_update_digest(db, col_u64(row, 0));
+        }
+    }
+}
+
 static void keep(struct track *t)
 {
     struct claim claim;
-    if (t->op->who.kind == PRINCIPAL_OWNER
-        && claim_parse(json_text(t->request, CLAIM_CONFIRM_FIELD), &claim)) {
-        claims_confirm(t->db, &claim);
-        return;
-    }
+    struct claim old;
     if (!claim_parse(json_text(t->request, "hash"), &claim)) {
         db_fail(t->db, ERR_INVALID, "the file's hash is not a SHA-256 hash");
+        return;
+    }
+    if (t->op->who.kind == PRINCIPAL_OWNER
+        && claim_parse(json_text(t->request, CLAIM_CONFIRM_FIELD), &old)) {
+        replace_hash(t->db, &old, &claim);
         return;
     }
     AUTO_FREE char *path = file_of(t);

@@ -16,6 +16,7 @@
 #include "package/blob.h"
 #include "store/offloaded.h"
 #include "store/query/query.h"
+#include "store/staged.h"
 
 #define TEXT_BYTES_MAX ((size_t)64 * 1024)
 /* Files named in each finding; the rest are counted. */
@@ -137,7 +138,7 @@ static enum file_state check_bytes(struct verifier *verifier, const struct file 
     if (blob_of_fd(fd, &hash, &size, NULL) != ERR_OK) {
         return FILE_UNREADABLE;
     }
-    if (!blob_hash_eq(&hash, &file->hash)) {
+    if (!blob_hash_eq(&hash, &file->hash) && !hash_is_provisional(file->hash.hex)) {
         return FILE_CHANGED;
     }
     verifier->bytes += size;
@@ -180,6 +181,13 @@ static bool is_in_depot_of_command(const char *home, const struct file *file)
         found = str_starts(str_from(dir.name), STR_LIT("agent")) && fsx_exists(path);
     }
     return found;
+}
+
+static bool is_staged_in_home(struct store_reader *reader, const struct file *file)
+{
+    AUTO_TRIAL_FILES struct trial_file_list found =
+        trial_files_find(reader, file->hash.hex);
+    return found.items.len > 0 && fsx_exists(found.items.ptr[0].staged_path);
 }
 
 static bool upload_has_begun(const char *home, const struct file *file)
@@ -231,6 +239,7 @@ static enum file_state explain_missing(const struct verifier *verifier,
                    || file->ended_ms == INT64_MAX
                    || (recent && store_reader_is_held(reader))
                    || is_in_depot_of_command(reader->home, file)
+                   || is_staged_in_home(reader, file)
                ? FILE_PENDING
                : FILE_MISSING;
 }

@@ -240,6 +240,7 @@ static void take_effect(struct rig *rig, struct effect *effect)
         return;
     case FX_HELD:
         return;
+    case FX_STAGED:
     case FX_OFFER: /* never the engine's */
     case FX_KIND_NR:
         break;

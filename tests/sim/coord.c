@@ -334,6 +334,7 @@ static void effect_run(struct sim *sim, struct effect *effect)
     case FX_HELD:
         return;
     case FX_PERSIST:
+    case FX_STAGED:
     case FX_OFFER:
     case FX_KIND_NR:
         break;

@@ -84,7 +84,8 @@ uint64_t disk_next_run_key(const struct disk *disk)
 
 static bool is_event(enum record_kind kind)
 {
-    return kind != REC_POINTS && kind != REC_NOTES && kind != REC_LOG;
+    return kind != REC_POINTS && kind != REC_NOTES && kind != REC_LOG
+           && kind != REC_FILES_RANKED;
 }
 
 /* With checkpoints an attempt matters until its trial cannot go on. */

@@ -695,6 +695,7 @@ static void check_record(struct sim *sim, const struct record *record)
     case REC_SESSION:
     case REC_PROJECT:
     case REC_PRIOR:
+    case REC_FILES_RANKED:
     case REC_NOTES:
     case REC_LOG:
     case REC_MARK:

@@ -95,7 +95,7 @@ static void warn_of_unkept_files(struct engine *engine,
 {
     struct sweep *sweep = trial->sweep;
     if (agent->rules >= 5 || sweep->unkept_warned
-        || keep_bytes_of(trial_file(trial)) == 0) {
+        || !keeps_work_files(trial_file(trial))) {
         return;
     }
     AUTO_FREE char *warning = mem_printf(

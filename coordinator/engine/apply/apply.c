@@ -573,6 +573,7 @@ apply_kind(struct engine *engine, const struct record *record, struct err *err)
     case REC_POOL:
     case REC_JOB:
         return pools_apply(&engine->pools, record, engine->now, err);
+    case REC_FILES_RANKED:
     case REC_ARTIFACTS_DROPPED: /* follows from what was known, see retention.c */
         return need_trial(engine, record, err) != NULL ? ERR_OK : ERR_CORRUPT;
     case REC_STARTED:

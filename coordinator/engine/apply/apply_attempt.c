@@ -414,6 +414,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
     case REC_TRIAL_STATE:
     case REC_AGENT_STATE:
     case REC_PRIOR:
+    case REC_FILES_RANKED:
     case REC_ARTIFACTS_DROPPED:
     case REC_MODEL:
     case REC_EXCLUDED:

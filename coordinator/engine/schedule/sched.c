@@ -138,8 +138,10 @@ static void send_sweep(struct agent *agent,
                       .directory = sweep->directory,
                       .project = revision->project,
                       .preload = revision->spec->run.preload,
-                      .kept_bytes = keep_bytes_of(revision),
-                      .checkpoint_bytes = keep_checkpoint_bytes(revision->spec) }
+                      .kept_bytes = keeps_work_files(revision) ? INT64_MAX : 0,
+                      .checkpoint_bytes =
+                          keeps_checkpoints(revision->spec) ? INT64_MAX : 0,
+                      .hashes_files = true }
     };
     engine_send(effects, agent->peer, message);
 }

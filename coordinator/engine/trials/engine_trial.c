@@ -434,19 +434,6 @@ static void pause_unprepared(struct engine *engine,
     engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
 }
 
-/* The trial probably fills the disk itself, so further attempts would be wasted. */
-static void pause_without_space(struct engine *engine,
-                                const struct trial *trial,
-                                const char *why,
-                                struct effects *effects)
-{
-    if (trial->state == TRIAL_QUEUED && trial->sweep->state == SWEEP_RUNNING) {
-        AUTO_FREE char *cause = mem_printf("trial %u needs more free space: %s",
-                                           run_of_number(trial->number).trial, why);
-        engine_set_sweep_state(engine, trial->sweep, SWEEP_PAUSED, cause, effects);
-    }
-}
-
 /* True when a rule keeps it from being tried again; an attempt that was given up or
  * taken away is another matter. */
 static bool judge_log(struct rec_ended *ended)
@@ -525,7 +512,7 @@ static void end_attempt(struct engine *engine,
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     record.as.ended = ended;
     bool retried = trial->retried;
-    bool full_again = trial->lacked_space && cause_is(cause, CAUSE_NO_SPACE);
+    bool lacked_space = trial->lacked_space;
     if (ended.has_value) {
         record.as.ended.results = results;
         record.as.ended.results_len = list_results(attempt, results);
@@ -545,8 +532,8 @@ static void end_attempt(struct engine *engine,
     if (unprepared && sweep->state == SWEEP_RUNNING) {
         pause_unprepared(engine, sweep, agent, cause, effects);
     }
-    if (full_again) {
-        pause_without_space(engine, trial, cause, effects);
+    if (cause_is(cause, CAUSE_NO_SPACE)) {
+        kept_files_disk_full(engine, trial, lacked_space, cause, effects);
     }
     if (ended.log_actions != 0) {
         obey_log(engine, trial, agent, ended.log_actions,

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* retention.c – applies `artifacts` and `keep_files` of a sweep file.
+/* retention.c – ranks trials, and applies `artifacts` of a sweep file.
  *
  * sweep->leaders lists the best trials (trial_ranks), best first. It holds
  * ARTIFACT_KEEP_MAX + 1 of them, so that the trial that drops out is known. With
@@ -13,8 +13,6 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
-#include "core/spec/spec_config.h"
-#include "core/work_files.h"
 
 /* ---- of one objective ---- */
 
@@ -246,60 +244,17 @@ static void drop_beaten(const struct keeping *keeping, const struct trial *trial
     }
 }
 
-uint64_t keep_bytes_of(const struct revision *revision)
-{
-    return project_copies(&revision->spec->project, revision->project != NULL)
-               ? sweep_spec_kept_bytes(revision->spec)
-               : 0;
-}
-
-uint64_t keep_checkpoint_bytes(const struct sweep_spec *spec)
-{
-    if (spec->run.checkpoint == CHECKPOINT_NONE
-        && !spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR)) {
-        return 0;
-    }
-    return spec->keep_files.best > 0 ? sweep_spec_kept_bytes(spec)
-                                     : spec->keep_files.bytes;
-}
-
-/* The best trial keeps it even with `keep_files: false`: it may be the only model. */
-static struct artifact_rule checkpoint_rule(const struct sweep_spec *spec)
-{
-    bool selects = keep_checkpoint_bytes(spec) > 0 && !spec->once;
-    uint32_t best = spec->keep_files.best;
-    return (struct artifact_rule){ .path = unconst(CHECKPOINT_FILES_PATTERN),
-                                   .keep = selects ? KEEP_BEST : KEEP_ALL,
-                                   .keep_len = best > 0 ? best : 1 };
-}
-
-/* Those of `artifacts`, then one for working copies and one for checkpoints. */
-static size_t rules_len(const struct sweep_spec *spec)
-{
-    return spec->artifacts_len + 2;
-}
-
-/* The last two delete nothing once they are turned off, or if there is only one trial.
- */
 static struct artifact_rule rule_at(const struct sweep *sweep, size_t i)
 {
     const struct sweep_spec *spec = sweep->spec;
-    bool selects = keep_bytes_of(sweep_newest(sweep)) > 0 && !spec->once;
-    if (i < spec->artifacts_len) {
-        struct artifact_rule rule = spec->artifacts[i];
-        /* `model` keeps no less than `keep_files`: confirming may change the winner. */
-        if (rule.implied && selects && sweep->rules >= 5 && spec->outputs_len == 0
-            && rule.keep_len < spec->keep_files.best) {
-            rule.keep_len = spec->keep_files.best;
-        }
-        return rule;
+    struct artifact_rule rule = spec->artifacts[i];
+    /* `model` keeps no less than `keep_files`: confirming may change the winner. */
+    if (rule.implied && keeps_work_files(sweep_newest(sweep)) && !spec->once
+        && sweep->rules >= 5 && spec->outputs_len == 0
+        && rule.keep_len < spec->keep_files.best) {
+        rule.keep_len = spec->keep_files.best;
     }
-    if (i > spec->artifacts_len) {
-        return checkpoint_rule(spec);
-    }
-    return (struct artifact_rule){ .path = unconst(WORK_FILES_PATTERN),
-                                   .keep = selects ? KEEP_BEST : KEEP_ALL,
-                                   .keep_len = spec->keep_files.best };
+    return rule;
 }
 
 void keep_decide(struct engine *engine,
@@ -308,7 +263,10 @@ void keep_decide(struct engine *engine,
 {
     const struct sweep_spec *spec = trial->sweep->spec;
     bool over = trial_state_is_final(trial->state) && !trial->excluded;
-    for (size_t i = 0; i < rules_len(spec) && over; i++) {
+    if (over) {
+        kept_files_trial_ended(engine, trial, effects);
+    }
+    for (size_t i = 0; i < spec->artifacts_len && over; i++) {
         const struct artifact_rule rule = rule_at(trial->sweep, i);
         const struct keeping keeping = { engine, &rule, effects };
         if (keeping.rule->keep == KEEP_LAST) {
@@ -350,7 +308,11 @@ void keep_decide_again(struct engine *engine,
 {
     size_t now_len = 0;
     AUTO_FREE struct trial **now = keep_best_now(sweep, &now_len);
-    for (size_t i = 0; i < rules_len(sweep->spec); i++) {
+    if (len != now_len
+        || (len > 0 && memcmp(before, now, len * sizeof(struct trial *)) != 0)) {
+        kept_files_review(engine, sweep, 0, 0, effects);
+    }
+    for (size_t i = 0; i < sweep->spec->artifacts_len; i++) {
         const struct artifact_rule rule = rule_at(sweep, i);
         const struct keeping keeping = { engine, &rule, effects };
         size_t most = keeping.rule->keep == KEEP_BEST ? keeping.rule->keep_len : 0;
@@ -358,33 +320,6 @@ void keep_decide_again(struct engine *engine,
             if (!is_among(now, now_len, most, before[k])) {
                 drop(&keeping, before[k]);
             }
-        }
-    }
-}
-
-/* ---- warnings ---- */
-
-void keep_forward_warnings(struct engine *engine,
-                           const struct trial *trial,
-                           const struct rec_notes *notes,
-                           struct effects *effects)
-{
-    static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
-                                         TAG_FILES_REPEATED, TAG_FILES_REUSABLE };
-    struct sweep *sweep = trial->sweep;
-    for (size_t i = 0; i < notes->len; i++) {
-        const struct rec_note *note = &notes->notes[i];
-        for (size_t k = 0; note->kind == NOTE_TAG && k < ARRAY_LEN(names); k++) {
-            if (strcmp(note->name, names[k]) != 0
-                || (sweep->file_warnings & 1u << k) != 0) {
-                continue;
-            }
-            struct record record = { .kind = REC_PROJECT,
-                                     .key = { .sweep = sweep->key },
-                                     .run_key = sweep->run_key,
-                                     .as.project = { .tags = note, .tags_len = 1 } };
-            sweep->file_warnings |= 1u << k;
-            engine_emit(engine, effects, &record);
         }
     }
 }

@@ -316,11 +316,30 @@ void keep_decide(struct engine *engine,
                  const struct trial *trial,
                  struct effects *effects);
 
-/* The size limit for files kept from an attempt's working copy; 0: none are kept. */
-uint64_t keep_bytes_of(const struct revision *revision);
-/* The same for its checkpoint directory. */
-uint64_t keep_checkpoint_bytes(const struct sweep_spec *spec);
+/* ---- kept_files.c: `keep_files`. */
 
+bool keeps_work_files(const struct revision *revision);
+bool keeps_checkpoints(const struct sweep_spec *spec);
+void kept_files_trial_ended(struct engine *engine,
+                            const struct trial *trial,
+                            struct effects *effects);
+/* Checks the files of all trials; `run` and `shortage` are as in struct keep_ranking.
+ */
+void kept_files_review(struct engine *engine,
+                       const struct sweep *sweep,
+                       uint64_t run,
+                       uint64_t shortage,
+                       struct effects *effects);
+/* A trial has failed for lack of space, so the runners-up make room for its retry. The
+ * second time, the sweep pauses. */
+void kept_files_disk_full(struct engine *engine,
+                          const struct trial *trial,
+                          bool is_again,
+                          const char *why,
+                          struct effects *effects);
+void engine_on_files(struct engine *engine,
+                     const struct ev_files *files,
+                     struct effects *effects);
 /* Copies the first warning of each kind about a trial's files to its sweep. */
 void keep_forward_warnings(struct engine *engine,
                            const struct trial *trial,

@@ -1,0 +1,304 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* kept_files.c – passes the ranking of trials to the store for `keep_files`
+ * (core/keep_plan.h), and warns when their files do not fit. */
+#include "coordinator/engine/trials/trials.h"
+
+#include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/cells.h"
+#include "coordinator/engine/engine_sweep.h"
+#include "core/spec/spec_config.h"
+#include "core/work_files.h"
+
+bool keeps_work_files(const struct revision *revision)
+{
+    return revision->spec->keep_files.best > 0
+           && project_copies(&revision->spec->project, revision->project != NULL);
+}
+
+bool keeps_checkpoints(const struct sweep_spec *spec)
+{
+    return spec->keep_files.bytes > 0
+           && (spec->run.checkpoint != CHECKPOINT_NONE
+               || spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR));
+}
+
+/* 0: no files are deleted. The best trial keeps its checkpoint even with
+ * `keep_files: false`, because that may be the only model. */
+static uint32_t trials_kept(const struct sweep *sweep)
+{
+    const struct sweep_spec *spec = sweep->spec;
+    if (spec->once
+        || (!keeps_work_files(sweep_newest(sweep)) && !keeps_checkpoints(spec))) {
+        return 0;
+    }
+    return spec->keep_files.best > 0 ? spec->keep_files.best : 1;
+}
+
+/* ---- the ranking ---- */
+
+struct ranking_draft {
+    VEC(struct keep_entry) trials;
+    size_t first, leaders; /* of the sweep that is being added */
+};
+
+static bool has_open_repeats(const struct trial *trial)
+{
+    bool found = false;
+    for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
+        found |= !trial_state_is_final(trial->runs->more.ptr[i]->state);
+    }
+    return found;
+}
+
+static void add_trial(struct ranking_draft *ranking,
+                      const struct trial *trial,
+                      enum keep_standing standing)
+{
+    struct keep_entry ranked = {
+        .run = trial->run_key,
+        .sweep = trial->sweep->key,
+        .rank = (uint32_t)(ranking->trials.len - ranking->first),
+        .standing = has_open_repeats(trial) ? STANDING_BEST : standing
+    };
+    vec_push(&ranking->trials, ranked);
+}
+
+/* On a Pareto front, or without an objective, no trial is better than another. */
+static void add_leaders(struct ranking_draft *ranking, const struct sweep *sweep)
+{
+    bool are_equal = sweep->spec->more_len > 0 || sweep->spec->no_objective;
+    uint32_t kept = trials_kept(sweep);
+    AUTO_FREE struct trial **best = keep_best_now(sweep, &ranking->leaders);
+    ranking->first = ranking->trials.len;
+    for (size_t i = 0; i < ranking->leaders; i++) {
+        add_trial(ranking, best[i],
+                  i >= kept             ? STANDING_LOSER
+                  : i == 0 || are_equal ? STANDING_BEST
+                                        : STANDING_RUNNER_UP);
+    }
+}
+
+/* A trial whose repeats failed or were cancelled keeps its files for a retry. */
+static void add_unless_leader(struct ranking_draft *ranking, const struct trial *trial)
+{
+    bool adds = trial_state_is_final(trial->state) && !trial->excluded
+                && (trial->runs == NULL || trial->state == TRIAL_FINISHED);
+    for (size_t i = 0; adds && i < ranking->leaders; i++) {
+        adds = ranking->trials.ptr[ranking->first + i].run != trial->run_key;
+    }
+    if (adds) {
+        add_trial(ranking, trial, STANDING_LOSER);
+    }
+}
+
+static void add_sweep(struct ranking_draft *ranking, const struct sweep *sweep)
+{
+    if (trials_kept(sweep) > 0) {
+        add_leaders(ranking, sweep);
+        for (size_t i = 0; i < sweep->trials.len; i++) {
+            add_unless_leader(ranking, sweep->trials.ptr[i]);
+        }
+    }
+}
+
+/* Frees the ranking. `reason` has the run and the shortage. */
+static void emit_ranking(struct engine *engine,
+                         const struct sweep *sweep,
+                         struct ranking_draft *ranking,
+                         struct keep_ranking reason,
+                         struct effects *effects)
+{
+    reason.trials = ranking->trials.ptr;
+    reason.len = ranking->trials.len;
+    reason.size = sweep->spec->keep_files.bytes;
+    struct record record = { .kind = REC_FILES_RANKED,
+                             .key.sweep = sweep->key,
+                             .as.files_ranked = reason };
+    if (reason.len > 0) {
+        engine_emit(engine, effects, &record);
+    }
+    vec_fini(&ranking->trials);
+}
+
+void kept_files_review(struct engine *engine,
+                       const struct sweep *sweep,
+                       uint64_t run,
+                       uint64_t shortage,
+                       struct effects *effects)
+{
+    struct ranking_draft ranking = { .first = 0 };
+    add_sweep(&ranking, sweep);
+    for (size_t i = 0;
+         shortage > 0 && sweep->matrix != NULL && i < sweep->matrix->all.len; i++) {
+        if (sweep->matrix->all.ptr[i] != sweep) {
+            add_sweep(&ranking, sweep->matrix->all.ptr[i]);
+        }
+    }
+    emit_ranking(engine, sweep, &ranking,
+                 (struct keep_ranking){ .run = run, .shortage = shortage }, effects);
+}
+
+/* The first run has the trial's files. */
+static void
+drop_repeat(struct engine *engine, const struct trial *repeat, struct effects *effects)
+{
+    struct record record = { .kind = REC_ARTIFACTS_DROPPED,
+                             .key = { .sweep = repeat->sweep->key,
+                                      .trial = repeat->number },
+                             .run_key = repeat->run_key,
+                             .as.artifacts_dropped.path = WORK_FILES_PATTERN };
+    if (keeps_work_files(sweep_newest(repeat->sweep))) {
+        engine_emit(engine, effects, &record);
+    }
+}
+
+void kept_files_trial_ended(struct engine *engine,
+                            const struct trial *trial,
+                            struct effects *effects)
+{
+    const struct sweep *sweep = trial->sweep;
+    struct ranking_draft ranking = { .first = 0 };
+    if (trials_kept(sweep) == 0) {
+        return;
+    }
+    if (trial->of != NULL) {
+        drop_repeat(engine, trial, effects);
+    } else if (sweep->trials.len <= ARTIFACT_KEEP_MAX
+               || sweep->counts[TRIAL_FINISHED] == (trial->state == TRIAL_FINISHED)) {
+        /* Until there is a result, failed and pruned trials may have files. */
+        add_sweep(&ranking, sweep);
+    } else {
+        add_leaders(&ranking, sweep);
+        for (size_t i = 0; i < sweep->left.len; i++) {
+            add_unless_leader(&ranking, sweep->left.ptr[i]);
+        }
+        add_unless_leader(&ranking, trial);
+    }
+    emit_ranking(engine, sweep, &ranking,
+                 (struct keep_ranking){ .run = trial->run_key }, effects);
+}
+
+/* ---- warnings ---- */
+
+void keep_forward_warnings(struct engine *engine,
+                           const struct trial *trial,
+                           const struct rec_notes *notes,
+                           struct effects *effects)
+{
+    static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
+                                         TAG_FILES_REPEATED, TAG_FILES_REUSABLE };
+    struct sweep *sweep = trial->sweep;
+    for (size_t i = 0; i < notes->len; i++) {
+        const struct rec_note *note = &notes->notes[i];
+        for (size_t k = 0; note->kind == NOTE_TAG && k < ARRAY_LEN(names); k++) {
+            if (strcmp(note->name, names[k]) != 0
+                || (sweep->file_warnings & 1u << k) != 0) {
+                continue;
+            }
+            struct record record = { .kind = REC_PROJECT,
+                                     .key = { .sweep = sweep->key },
+                                     .run_key = sweep->run_key,
+                                     .as.project = { .tags = note, .tags_len = 1 } };
+            sweep->file_warnings |= 1u << k;
+            engine_emit(engine, effects, &record);
+        }
+    }
+}
+
+/* Once for a sweep or matrix, assuming that all trials write as much as this one. */
+static void warn_if_too_large(struct sweep *sweep,
+                              const struct ev_files *files,
+                              struct effects *effects)
+{
+    const struct cells *matrix = sweep->matrix;
+    struct sweep *first = matrix != NULL ? matrix->all.ptr[0] : sweep;
+    if (first->has_size_forecast || sweep->counts[TRIAL_FINISHED] == 0
+        || files->bytes == 0) {
+        return;
+    }
+    first->has_size_forecast = true;
+    uint64_t kept = sweep->spec->keep_files.bytes / files->bytes;
+    kept = kept > 0 ? kept : 1;
+    kept = kept < trials_kept(sweep) ? kept : trials_kept(sweep);
+    uint64_t further = 0; /* trials that will keep files */
+    for (size_t i = 0; i < (matrix != NULL ? matrix->all.len : 1); i++) {
+        const struct sweep *cell = matrix != NULL ? matrix->all.ptr[i] : sweep;
+        uint64_t most = cell->trials_total > 0 && cell->trials_total < kept
+                            ? cell->trials_total
+                            : kept;
+        uint64_t done = cell->counts[TRIAL_FINISHED];
+        further += cell->state == SWEEP_RUNNING && most > done ? most - done : 0;
+    }
+    uint64_t room =
+        files->disk_free < files->quota_free ? files->disk_free : files->quota_free;
+    if (further * files->bytes <= room) {
+        return;
+    }
+    char sizes[3][NUM_TEXT_SIZE];
+    num_format_size_about(files->bytes, sizes[0]);
+    num_format_size_about(further * files->bytes, sizes[1]);
+    num_format_size_about(room, sizes[2]);
+    engine_warn(
+        effects, sweep->holder,
+        mem_printf("the files of this %s will not fit: a trial wrote %s, so the best "
+                   "trials need %s more, but %s has %s free. Worse trials will lose "
+                   "their large files first",
+                   matrix != NULL ? "matrix" : "sweep", sizes[0], sizes[1],
+                   room == files->disk_free ? "the home's disk" : "--artifact-quota",
+                   sizes[2]));
+}
+
+static void warn_of_refusal(struct sweep *sweep,
+                            const struct ev_files *files,
+                            struct effects *effects)
+{
+    const struct trial *trial = sweep_trial(sweep, files->trial);
+    if (trial != NULL && sweep->refused_run != files->run
+        && (trial == sweep->best || sweep->refused_run == 0)) {
+        sweep->refused_run = files->run;
+        engine_warn(effects, sweep->holder,
+                    mem_printf("the files of trial %u are not stored: %s", files->trial,
+                               files->refusal));
+    }
+}
+
+void engine_on_files(struct engine *engine,
+                     const struct ev_files *files,
+                     struct effects *effects)
+{
+    struct sweep *sweep = engine_sweep(engine, files->sweep);
+    if (sweep == NULL || sweep->misfit) {
+        return;
+    }
+    sweep->writes_to_home_disk |= files->is_on_home_disk;
+    kept_files_review(engine, sweep, files->run, files->shortage, effects);
+    if (files->refusal != NULL) {
+        warn_of_refusal(sweep, files, effects);
+    }
+    warn_if_too_large(sweep, files, effects);
+    /* Otherwise the next trial would fail when it saves, and lose its training. */
+    bool continues = sweep->state == SWEEP_RUNNING
+                     || (sweep->matrix != NULL && !cells_are_at_rest(sweep->matrix));
+    uint64_t needed = files->bytes * (sweep->occupying > 0 ? sweep->occupying : 1);
+    if (sweep->writes_to_home_disk && continues && needed > files->disk_free) {
+        kept_files_review(engine, sweep, 0, needed - files->disk_free, effects);
+    }
+}
+
+void kept_files_disk_full(struct engine *engine,
+                          const struct trial *trial,
+                          bool is_again,
+                          const char *why,
+                          struct effects *effects)
+{
+    struct sweep *sweep = trial->sweep;
+    if (sweep->writes_to_home_disk) {
+        kept_files_review(engine, sweep, 0, UINT64_MAX, effects);
+    }
+    /* The trial probably fills the disk itself, so further attempts would be wasted. */
+    if (is_again && trial->state == TRIAL_QUEUED && sweep->state == SWEEP_RUNNING) {
+        AUTO_FREE char *cause = mem_printf("trial %u needs more free space: %s",
+                                           run_of_number(trial->number).trial, why);
+        engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);
+    }
+}

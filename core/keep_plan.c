@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* keep_plan.c – applies `keep_files`, and chooses the files that make room for others.
+ */
+#include "core/keep_plan.h"
+
+#include <stdlib.h>
+
+#include "base/base.h"
+#include "core/work_files.h"
+
+/* The most trials that can keep files use half of the size for their small ones. */
+#define SMALL_SHARES ((uint64_t)200)
+
+uint64_t keep_small_bytes(const struct keep_ranking *ranking)
+{
+    uint64_t share = ranking->shortage > 0 ? 0 : ranking->size / SMALL_SHARES;
+    return share >= STAGED_BYTES_MIN ? share : STAGED_BYTES_MIN - 1;
+}
+
+static void plan_sweep(const struct keep_entry *trials,
+                       struct trial_files *files,
+                       size_t len,
+                       uint64_t size)
+{
+    uint64_t used = 0;
+    for (size_t i = 0; i < len; i++) {
+        used += trials[i].standing != STANDING_LOSER ? files[i].small_bytes : 0;
+    }
+    enum files_state safest = FILES_PARTIAL;
+    for (size_t i = 0; i < len; i++) {
+        struct trial_files *own = &files[i];
+        bool is_covered = safest >= FILES_REFUSED && safest >= own->state;
+        if (trials[i].standing == STANDING_BEST || !is_covered) {
+            own->fate = FATE_PROTECTED;
+        } else if (trials[i].standing == STANDING_LOSER) {
+            own->fate = FATE_DELETED;
+        } else {
+            own->fate = used + own->large_bytes <= size ? FATE_KEPT : FATE_TRIMMED;
+        }
+        used += own->fate <= FATE_KEPT ? own->large_bytes : 0;
+        safest = own->state > safest ? own->state : safest;
+    }
+}
+
+/* ---- making room ---- */
+
+struct candidate {
+    const struct keep_entry *trial;
+    struct trial_files *files;
+};
+
+/* The best trial may replace its predecessor, and the runners-up of any cell. */
+static bool gives_way(struct candidate other, struct candidate needy)
+{
+    if (other.files->state != FILES_STORED || other.trial->standing == STANDING_BEST) {
+        return false;
+    }
+    bool is_worse = needy.trial != NULL && other.trial->rank > needy.trial->rank;
+    if (other.files->fate == FATE_PROTECTED) {
+        return is_worse && other.trial->sweep == needy.trial->sweep;
+    }
+    return other.files->fate == FATE_KEPT
+           && (is_worse || needy.trial == NULL || needy.files->fate == FATE_PROTECTED);
+}
+
+static int worst_first(const void *a, const void *b)
+{
+    const struct candidate *x = a;
+    const struct candidate *y = b;
+    if (x->files->fate != y->files->fate) {
+        return x->files->fate == FATE_KEPT ? -1 : 1;
+    }
+    if (x->trial->rank != y->trial->rank) {
+        return x->trial->rank > y->trial->rank ? -1 : 1;
+    }
+    return (x->trial->sweep > y->trial->sweep) - (x->trial->sweep < y->trial->sweep);
+}
+
+static void make_room(const struct keep_ranking *ranking, struct trial_files *files)
+{
+    struct candidate needy = { NULL, NULL };
+    for (size_t i = 0; i < ranking->len; i++) {
+        if (ranking->trials[i].run == ranking->run) {
+            needy = (struct candidate){ &ranking->trials[i], &files[i] };
+        }
+    }
+    AUTO_FREE struct candidate *victims =
+        mem_alloc_array(ranking->len, sizeof *victims);
+    size_t len = 0;
+    uint64_t available = 0;
+    for (size_t i = 0; i < ranking->len; i++) {
+        struct candidate other = { &ranking->trials[i], &files[i] };
+        if (gives_way(other, needy)) {
+            victims[len++] = other;
+            available += files[i].large_bytes;
+        }
+    }
+    if (ranking->run != 0 && available < ranking->shortage) {
+        if (needy.files != NULL && needy.files->fate == FATE_KEPT) {
+            needy.files->fate = FATE_TRIMMED;
+        }
+        return;
+    }
+    qsort(victims, len, sizeof *victims, worst_first);
+    uint64_t freed = 0;
+    for (size_t i = 0; i < len && freed < ranking->shortage; i++) {
+        victims[i].files->fate = FATE_TRIMMED;
+        freed += victims[i].files->large_bytes;
+    }
+}
+
+void keep_plan(const struct keep_ranking *ranking, struct trial_files *files)
+{
+    const struct keep_entry *trials = ranking->trials;
+    size_t first = 0;
+    for (size_t i = 1; i <= ranking->len; i++) {
+        if (i == ranking->len || trials[i].sweep != trials[first].sweep) {
+            plan_sweep(trials + first, files + first, i - first, ranking->size);
+            first = i;
+        }
+    }
+    if (ranking->shortage > 0) {
+        make_room(ranking, files);
+    }
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* kept_files.c – measures the files of ranked trials for core/keep_plan.h, and deletes
+ * those that its plan does not keep. */
+#include "store/store_internal.h"
+
+#include "base/base.h"
+#include "base/provisional_hash.h"
+#include "core/work_files.h"
+#include "store/staged.h"
+
+enum column {
+    COL_PATH,
+    COL_SIZE,
+    COL_HASH,
+    COL_ATTEMPT
+};
+
+/* The smallest first. */
+static struct stmt *select_files(struct store *store, uint64_t run)
+{
+    struct stmt *row = stmt_of(&store->db, SQL_ARTIFACTS_KEPT, run);
+    bind_text(row, WORK_FILES_PATTERN);
+    bind_text(row, CHECKPOINT_FILES_PATTERN);
+    return row;
+}
+
+static bool has_files(struct store *store, uint64_t run)
+{
+    struct stmt *row = select_files(store, run);
+    bool found = stmt_next(row);
+    stmt_end(row);
+    return found;
+}
+
+static int64_t trimmed_attempt(struct store *store, uint64_t run)
+{
+    struct stmt *row = stmt_of(&store->db, SQL_TAG_ONE, run);
+    bind_text(row, TAG_FILES_TRIMMED);
+    return stmt_i64(row, 0);
+}
+
+static struct trial_files
+measure_files(struct store *store, uint64_t run, uint64_t small_max)
+{
+    struct trial_files files = { .state = FILES_STORED };
+    int64_t attempt = 0;
+    struct stmt *row = select_files(store, run);
+    while (stmt_next(row)) {
+        uint64_t size = col_u64(row, COL_SIZE);
+        const char *hash = col_text(row, COL_HASH);
+        *(files.small_bytes + size <= small_max ? &files.small_bytes
+                                                : &files.large_bytes) += size;
+        if (files.state != FILES_REFUSED && hash_is_provisional(hash)) {
+            files.state =
+                staged_is_refused(store->home, hash) ? FILES_REFUSED : FILES_COMING;
+        }
+        attempt =
+            col_i64(row, COL_ATTEMPT) > attempt ? col_i64(row, COL_ATTEMPT) : attempt;
+    }
+    if (attempt == 0 || attempt <= trimmed_attempt(store, run)) {
+        files.state = FILES_PARTIAL;
+    }
+    return files;
+}
+
+static void
+delete_files(struct store *store, uint64_t run, const struct trial_files *files)
+{
+    struct artifact_paths paths = { { 0 } };
+    uint64_t sum = 0;
+    int64_t attempt = 0;
+    struct stmt *row = select_files(store, run);
+    while (stmt_next(row)) {
+        sum += col_u64(row, COL_SIZE);
+        attempt =
+            col_i64(row, COL_ATTEMPT) > attempt ? col_i64(row, COL_ATTEMPT) : attempt;
+        if (files->fate == FATE_DELETED || sum > files->small_bytes) {
+            vec_push(&paths.items, mem_strdup(col_text(row, COL_PATH)));
+        }
+    }
+    if (files->fate == FATE_TRIMMED && paths.items.len > 0) {
+        AUTO_FREE char *value = mem_printf("%lld", (long long)attempt);
+        int64_t key = names_key(store, TAG_FILES_TRIMMED);
+        struct stmt *tag = stmt_of(&store->db, SQL_TAG_PUT, run);
+        bind_i64(tag, key);
+        bind_text(tag, value);
+        stmt_do(tag);
+    }
+    artifacts_drop_unregistered(store, run, &paths);
+}
+
+void kept_files_apply(struct store *store, const struct keep_ranking *ranking)
+{
+    /* Trials that write nothing may end thousands of times a second. */
+    if (ranking->run != 0 && ranking->shortage == 0
+        && !has_files(store, ranking->run)) {
+        return;
+    }
+    AUTO_FREE struct trial_files *files = mem_alloc_array(ranking->len, sizeof *files);
+    for (size_t i = 0; i < ranking->len; i++) {
+        files[i] =
+            measure_files(store, ranking->trials[i].run, keep_small_bytes(ranking));
+    }
+    keep_plan(ranking, files);
+    for (size_t i = 0; i < ranking->len; i++) {
+        if (files[i].fate >= FATE_TRIMMED) {
+            delete_files(store, ranking->trials[i].run, &files[i]);
+        }
+    }
+}
