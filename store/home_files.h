@@ -11,8 +11,8 @@
     "access agent agent-[0-9]* artifacts blobs bucket call-* chaos chaos-ballast "     \
     "command coordinator.err coordinator.log environments home-on-host jobs keys "     \
     "journal journal.[0-9]* launch.d launch.json launches lock logs optuna shared "    \
-    "place.json reserve store.db store.db-* undelivered winnow.sock .nfs* .probe-* "   \
-    "*.*.tmp"
+    "place.json reserve staging store.db store.db-* undelivered winnow.sock .nfs* "    \
+    ".probe-* *.*.tmp"
 
 /* Of a home that has been opened for writing. */
 struct anchor *home_anchor(const char *home) MUST_USE;
