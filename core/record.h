@@ -125,9 +125,10 @@ struct rec_note {
  *      that it stopped when it looks for slow starters
  *   8  files may have `project.workdir`, `project.writes` and `repeats.seeds`; a
  *      metric that a file has is not read from the output
+ *   9  files may have `project.freeze`
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
-#define SWEEP_RULES 8u
+#define SWEEP_RULES 9u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {

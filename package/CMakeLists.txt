@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-add_module(packages .)
+add_module(packages . rules)
 target_link_libraries(packages PUBLIC base base_sys
   PRIVATE PkgConfig::archive PkgConfig::gnutls PkgConfig::sodium)
 

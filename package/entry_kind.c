@@ -41,18 +41,3 @@ bool entry_is_incidental(const char *path, bool is_dir)
                    || has(path, "CACHEDIR.TAG") || entry_is_environment(path)
                    || entry_is_home(path)));
 }
-
-bool entry_is_saved_model(const char *path)
-{
-    static const char *const words[] = { "model", "ckpt", "checkpoint", "weights" };
-    static const char extensions[] =
-        ".pt .pth .safetensors .h5 .keras .onnx .pkl .pickle .joblib .ubj .cbm .rds";
-    /* Datasets are saved in the same formats. */
-    bool found =
-        str_list_has(str_from(extensions), ' ', text_or(strrchr(path, '.'), "."))
-        && strstr(path, "data") == NULL;
-    for (size_t i = 0; i < ARRAY_LEN(words) && !found; i++) {
-        found = strstr(path, words[i]) != NULL;
-    }
-    return found;
-}

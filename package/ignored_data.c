@@ -75,8 +75,8 @@ static void
 add_weight(struct copy_cost *sum, const char *path, const struct stat *status)
 {
     mode_t mode = status->st_mode;
-    bool is_model = S_ISREG(mode) && entry_is_saved_model(path);
-    sum->has_model |= is_model && !str_ends(str_from(path), STR_LIT(".py"));
+    bool is_model = S_ISREG(mode) && file_role_of(path, false) == ROLE_MODEL;
+    sum->has_model |= is_model;
     sum->value += ENTRY_WEIGHT;
     sum->entries++;
     if (S_ISREG(mode)) {

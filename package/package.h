@@ -10,6 +10,7 @@
 #include "base/base.h"
 #include "base/warn.h"
 #include "package/blob.h"
+#include "package/rules/file_rules.h"
 
 /* ---- entry_kind.c: recognises a project's entries that are not code. Blocking. */
 
@@ -21,8 +22,6 @@ bool entry_is_home(const char *dir);
 bool entry_is_database(const char *path);
 /* Hidden files, caches, environments and homes, which are never a trial's results. */
 bool entry_is_incidental(const char *path, bool is_dir);
-/* Judged by the path alone, which is relative to the project. */
-bool entry_is_saved_model(const char *path);
 
 /* ---- project_ignore.c: the ignore files at a project's top and in its working
  * directory. Paths start at the top. Blocking. */

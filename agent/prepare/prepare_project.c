@@ -133,13 +133,14 @@ static enum err_code look(const struct sweep_file *sweep, struct err *err)
 }
 
 /* An agent on the user's machine uses the original directory while that exists. A git
- * revision, an archive and a project restricted to `code` exist only as a package. */
+ * revision, an archive and a project that is frozen or restricted to `code` exist only
+ * as a package. */
 bool prepare_is_in_place(const struct preparation *prep)
 {
     const struct sweep_file *sweep = prep->sweep;
     const struct project *project = &sweep->spec->project;
-    bool is_folder =
-        project->git == NULL && project->archive == NULL && sweep->spec->code_len == 0;
+    bool is_folder = project->git == NULL && project->archive == NULL
+                     && sweep->spec->code_len == 0 && !project->freeze;
     bool is_packaged =
         strstr(text_or(prep->preparer->packaged_sweep, ""), sweep->sweep_id) != NULL;
     return prep->preparer->in_place && is_folder && !is_packaged

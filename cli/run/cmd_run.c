@@ -16,7 +16,7 @@
 
 /* A local directory is normally used in place, and packed while its trials run. It is
  * packed before the first trial if it is a temporary copy, if other machines run the
- * trials, or if `code` selects files. */
+ * trials, if it is frozen, or if `code` selects files. */
 static enum err_code pack_first(const struct spec_file *file,
                                 const struct sweep_spec *spec,
                                 bool elsewhere,
@@ -24,7 +24,8 @@ static enum err_code pack_first(const struct spec_file *file,
                                 struct sent_project *sent,
                                 struct err *err)
 {
-    if (file->project.scratch == NULL && !elsewhere && spec->code_len == 0) {
+    if (file->project.scratch == NULL && !elsewhere && spec->code_len == 0
+        && !spec->project.freeze) {
         return ERR_OK;
     }
     AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);

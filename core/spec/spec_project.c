@@ -144,6 +144,12 @@ static void check_together(struct spec_item item, const struct project *project)
         spec_fail(spec_get(item, "package"),
                   "'project.package: false' needs 'project.path': archives and git "
                   "revisions are always packaged");
+    } else if (project->freeze
+               && (!project->package || project->copying == PROJECT_COPYING_OFF)) {
+        spec_fail(spec_get(item, "freeze"),
+                  "'project.freeze' runs trials in copies of a package; remove it to "
+                  "use 'project.%s: false'",
+                  project->package ? "copy" : "package");
     }
 }
 
@@ -158,6 +164,7 @@ bool spec_read_project(struct spec_item item, struct project *project)
     read_writes(spec_key(&map, "writes"), project);
     replace_text(spec_key(&map, "entry"), NAME_BYTES_MAX, &project->entry);
     spec_bool(spec_key(&map, "package"), &project->package);
+    spec_bool(spec_key(&map, "freeze"), &project->freeze);
     project->copying =
         (enum project_copying)spec_word(spec_key(&map, "copy"), copy_words,
                                         ARRAY_LEN(copy_words), PROJECT_COPYING_AUTO);
@@ -196,6 +203,7 @@ bool project_copies(const struct project *project, bool packaged)
 {
     return project->copying == PROJECT_COPYING_AUTO
                ? packaged || project->needs_copy || project->keeps_files
+                     || project->freeze
                : project->copying == PROJECT_COPYING_ON;
 }
 
@@ -219,7 +227,8 @@ bool spec_project_is_default(const struct project *project)
 {
     return strcmp(project->path, ".") == 0 && project->git == NULL
            && project->archive == NULL && project->package && project->workdir == NULL
-           && project->writes_len == 0 && project->copying == PROJECT_COPYING_AUTO;
+           && project->writes_len == 0 && !project->freeze
+           && project->copying == PROJECT_COPYING_AUTO;
 }
 
 static void put_key(const char *key, const char *text, struct strbuf *out)
@@ -246,6 +255,7 @@ void spec_print_project(const struct sweep_spec *spec, struct strbuf *out)
         spec_print_text(project->writes[i], out);
     }
     strbuf_adds(out, project->writes_len > 0 ? "]" : "");
+    strbuf_adds(out, project->freeze ? ", freeze: true" : "");
     put_key("entry", spec->command_from_entry ? project->entry : NULL, out);
     strbuf_addf(out,
                 ", package: %s, copy: %s, env: ", project->package ? "true" : "false",

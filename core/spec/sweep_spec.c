@@ -205,6 +205,9 @@ static void note_agent_needs(struct sweep_spec *spec)
     if (spec->project.workdir != NULL || spec->project.writes_len > 0) {
         spec_needs_agent(spec, 8, "sweeps with 'project.workdir' or 'project.writes'");
     }
+    if (spec->project.freeze) {
+        spec_needs_agent(spec, 9, "sweeps with 'project.freeze'");
+    }
     if (spec->secrets != NULL) {
         spec_needs_agent(spec, 4, "sweeps with secrets");
     }

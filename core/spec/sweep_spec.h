@@ -211,6 +211,7 @@ struct project {
     char *workdir; /* where trials start, below the project's top; NULL: there */
     char **writes; /* paths below the top that are never links in a working copy */
     size_t writes_len;
+    bool freeze;  /* local trials run the package too, and each command updates it */
     char *entry;  /* entry point of the MLproject file; "main" by default */
     bool package; /* agents get the project from the coordinator; else they must see its
                      folder themselves */

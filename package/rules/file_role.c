@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* file_role.c – recognises files by their names. */
+#include "package/rules/file_rules.h"
+
+#include "base/base.h"
+
+static const char *const extensions[ROLE_OTHER] = {
+    [ROLE_CODE] = ".py .pyx .sh .bash .R .r .jl .m .lua .pl .rb .js .ts .jar .so "
+                  ".ipynb .c .cc .cpp .cu .cuh .h .hpp .go .rs",
+    [ROLE_CONFIG] = ".yaml .yml .json .toml .ini .cfg .conf .gin",
+    [ROLE_DATABASE] = ".db .mdb .sqlite .sqlite3 .db-wal .db-shm .db-journal",
+    [ROLE_LOG] = ".log .out .err",
+    [ROLE_MODEL] =
+        ".pt .pth .safetensors .h5 .keras .onnx .pkl .pickle .joblib .ubj .cbm .rds",
+};
+
+static bool has_model_name(const char *path)
+{
+    static const char *const words[] = { "model", "ckpt", "checkpoint", "weights" };
+    bool found = false;
+    for (size_t i = 0; i < ARRAY_LEN(words) && !found; i++) {
+        found = strstr(path, words[i]) != NULL;
+    }
+    return found;
+}
+
+enum file_role file_role_of(const char *path, bool is_executable)
+{
+    const char *name = text_base_name(path);
+    const char *extension = strrchr(name, '.');
+    if (is_executable && (extension == NULL || strcmp(name, "a.out") == 0)) {
+        return ROLE_CODE;
+    }
+    enum file_role role = ROLE_CODE;
+    while (role < ROLE_OTHER
+           && !str_list_has(str_from(extensions[role]), ' ', text_or(extension, "."))) {
+        role++;
+    }
+    /* Datasets are saved in the same formats as models. */
+    if (role < ROLE_MODEL || (role == ROLE_MODEL && strstr(path, "data") == NULL)) {
+        return role;
+    }
+    return has_model_name(path) ? ROLE_MODEL : ROLE_OTHER;
+}
+
+bool directory_is_tool_output(const char *name)
+{
+    return name[0] == '.'
+           || str_list_has(STR_LIT("__pycache__ node_modules mlruns mlartifacts wandb "
+                                   "lightning_logs catboost_info"),
+                           ' ', name);
+}
