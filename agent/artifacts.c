@@ -495,6 +495,9 @@ void artifacts_end(struct trial *trial)
         return; /* comes again when they are done */
     }
     notify_observer(trial, true);
+    if (trial->scratch != NULL && work_copy_original(trial->project) != NULL) {
+        shared_files_check_copy(trial);
+    }
     struct trial_writes writes = { 0 };
     bool keeps_checkpoint = work_files_need_checkpoint(trial);
     if (trial->scratch == NULL || trial->no_space /* its files may be truncated */

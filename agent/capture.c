@@ -362,12 +362,14 @@ static bool filter_reaches(const struct capture_filter *filter, const char *belo
     return false;
 }
 
-/* By the change of the inode: a file may have been given an older date. */
+/* By the change of the inode: a file may have been given an older date. But the inodes
+ * of a working copy's data also change when another copy links to them. */
 static bool filter_takes(const struct capture_filter *filter,
                          const char *below,
                          const struct stat *status)
 {
-    const struct timespec *at = &status->st_ctim;
+    const struct timespec *at =
+        status->st_nlink > 1 && filter->may_move ? &status->st_mtim : &status->st_ctim;
     bool fresh =
         at->tv_sec > filter->since.tv_sec
         || (at->tv_sec == filter->since.tv_sec && at->tv_nsec >= filter->since.tv_nsec);

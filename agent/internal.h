@@ -241,6 +241,8 @@ void work_files_take(const struct trial *trial,
 
 /* Before the program starts. Only a sweep's first trials are watched. */
 void shared_files_begin(struct trial *trial);
+/* After an attempt in a copy: warns if that did not isolate it. */
+void shared_files_check_copy(struct trial *trial);
 /* After an attempt: whether there is anything to read. */
 bool shared_files_end(struct trial *trial, struct trial_writes *writes);
 /* Before files are moved out of the copy. Blocking; any thread. */

@@ -2,11 +2,14 @@
 /* shared_files.c – warns of files that several trials write. */
 #include "agent/internal.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
+#include "agent/helper/writes.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
-#include "base/sys/walk.h"
 #include "core/work_files.h"
 #include "package/package.h"
 #include "package/show.h"
@@ -92,15 +95,15 @@ static void read_shared(const struct trial *trial, struct trial_writes *writes)
 
 static void read_created(const struct trial *trial, struct file_versions *created)
 {
-    AUTO_WALK struct walk walk = walk_open(work_copy_ancestors(trial->project)->end);
-    while (walk_next(&walk) && !atomic_load(&trial->agent->hurry)) {
-        AUTO_FREE char *users = fsx_path_join(trial->sweep->root, walk.relative);
-        if (entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))) {
-            walk_prune(&walk);
-        } else if (S_ISREG(walk.status.st_mode)
-                   && !work_copy_has_original(trial->project, walk.relative)
-                   && !fsx_exists(users)) {
-            file_versions_add(created, walk.path, walk.relative);
+    size_t len = 0;
+    char *const *written = work_copy_written(trial->project, &len);
+    for (size_t i = 0; i < len && !atomic_load(&trial->agent->hurry); i++) {
+        AUTO_FREE char *users = fsx_path_join(trial->sweep->root, written[i]);
+        AUTO_FREE char *path = fsx_path_join(work_copy_dir(trial->project), written[i]);
+        struct stat status;
+        if (lstat(path, &status) == 0 && S_ISREG(status.st_mode)
+            && !fsx_exists(users)) {
+            file_versions_add(created, path, written[i]);
         }
     }
 }
@@ -276,5 +279,30 @@ void shared_files_report(struct trial *trial,
     warn_of_other_sweep(trial, &writes->log);
     if (repeats) {
         warn_of_repeat(trial, &repeated, capture);
+    }
+}
+
+void shared_files_check_copy(struct trial *trial)
+{
+    const char *too_large = work_copy_too_large(trial->project);
+    if (too_large != NULL && trial->watched) {
+        AUTO_FREE char *text = mem_printf(
+            "'%s' has more than %d entries, so it is a link in the trials' copies: "
+            "they share it, and os.walk and find skip it when they list its parent. If "
+            "that is right, move it out of the project and link to it",
+            show_path(too_large).text, DATASET_ENTRIES_MAX);
+        trial_set_tag(trial, TAG_FILES_LINKED, text);
+    }
+    AUTO_FREE char *note = mem_printf("%s" REPLACED_NOTE, trial->scratch->dir);
+    char real[PATH_BYTES_MAX + 1] = "";
+    if (!stamp_holds(AT_FDCWD, trial->scratch->dir, &trial->scratch->dir_stamp)
+        && readlink(note, real, sizeof real - 1) > 0) {
+        AUTO_FREE char *text = mem_printf(
+            "a trial replaced or removed your file '%s', which is outside its working "
+            "copy; the earlier content of such files is kept below '%s" REPLACED_DIR
+            "%s'",
+            show_path(real).text, work_copy_original(trial->project),
+            trial->sweep->sweep_id);
+        trial_set_tag(trial, TAG_FILES_REPLACED, text);
     }
 }

@@ -443,6 +443,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .cpus = start->cpus,
                                  .work_dir = work_dir,
                                  .project_root = root,
+                                 .sweep_created_ms = trial->sweep->created_ms,
                                  .original_root = work_copy_original(trial->project),
                                  .tmp_dir = trial->scratch->dir,
                                  .params_path = trial->scratch->params_path,

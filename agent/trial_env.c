@@ -12,6 +12,7 @@
 
 #include "agent/container.h"
 #include "agent/helper/protocol.h"
+#include "agent/helper/writes.h"
 #include "agent/internal.h"
 #include "agent/prepare/environment.h"
 #include "base/ascii.h"
@@ -65,7 +66,8 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_SEED",    "WINNOW_REPEAT",
                                          "WINNOW_ACCESS",  "WINNOW_CONFIG",
                                          "WINNOW_COPY",    "WINNOW_ORIGINAL",
-                                         "WINNOW_JOIN",    OUTPUTS_NAME };
+                                         "WINNOW_JOIN",    SWEEP_TIME_VARIABLE,
+                                         OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
             return true;
@@ -414,6 +416,9 @@ static void add_env(struct trial_launch *launch,
     env_add(payload, &launch->envc, "WINNOW_PARAMS", words->params_path);
     env_add(payload, &launch->envc, "WINNOW_ARTIFACTS", words->artifacts_dir);
     if (words->original_root != NULL) {
+        AUTO_FREE char *created =
+            mem_printf("%lld", (long long)words->sweep_created_ms);
+        env_add(payload, &launch->envc, SWEEP_TIME_VARIABLE, created);
         env_add(payload, &launch->envc, "WINNOW_COPY", words->project_root);
         env_add(payload, &launch->envc, "WINNOW_ORIGINAL", words->original_root);
     }

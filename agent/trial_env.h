@@ -66,9 +66,10 @@ struct trial_words {
     const char *tracking_token; /* MLFLOW_TRACKING_TOKEN */
     const double *x;
     uint64_t gpu_mask;
-    uint32_t cpus;              /* that it should use; 0: nothing is said */
-    const char *work_dir;       /* where it runs */
-    const char *project_root;   /* the project's top, at or above work_dir */
+    uint32_t cpus;            /* that it should use; 0: nothing is said */
+    const char *work_dir;     /* where it runs */
+    const char *project_root; /* the project's top, at or above work_dir */
+    int64_t sweep_created_ms;
     const char *original_root;  /* the real path of which that is a copy; NULL: none */
     const char *tmp_dir;        /* WINNOW_TMP */
     const char *params_path;    /* WINNOW_PARAMS */

@@ -29,7 +29,7 @@ struct trial_inputs {
 static void warn_if_original_is_missing(const struct trial *trial)
 {
     const struct left_out *list = &trial->prepared->left_out;
-    if (list->directory != NULL && !fsx_is_dir(list->directory)) {
+    if (list->entries.len > 0 && !fsx_is_dir(list->directory)) {
         AUTO_FREE char *text = mem_printf("this agent cannot see '%s', so trials lack "
                                           "the links and ignored files that the "
                                           "package leaves out",
@@ -49,9 +49,13 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     if (!project_copies(project, packaged)) {
         return ERR_OK;
     }
+    bool is_directory = project->git == NULL && project->archive == NULL;
+    if (prepared->copies == NULL && project->freeze && is_directory) {
+        prepared->copies =
+            preparations_share_copies(&trial->agent->preparer, trial->sweep->root);
+    }
     if (prepared->copies == NULL) {
         AUTO_FREE char *parent = fsx_path_join(trial->agent->work_dir, "attempts");
-        bool is_directory = project->git == NULL && project->archive == NULL;
         prepared->copies = work_copies_create(
             trial->agent->loop, is_directory ? trial->sweep->root : NULL, parent, err);
         if (prepared->copies == NULL) {
@@ -60,7 +64,8 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
         work_copies_inherit_group(prepared->copies, trial->sweep->root);
         warn_if_original_is_missing(trial);
     }
-    trial->project = work_copy_take(prepared->copies);
+    trial->project = work_copy_take(
+        prepared->copies, sweep_file_key(trial->sweep->sweep, trial->sweep->revision));
     *dir_out = work_copy_dir(trial->project);
     return ERR_OK;
 }
@@ -74,6 +79,7 @@ enum err_code trial_work_dir_make(struct trial *trial, struct err *err)
         .directory = text_or(prepared->left_out.directory, trial->sweep->root),
         .left_out = &prepared->left_out,
         .growing = { trial->agent->work_dir, trial->sweep->checkpoint_path },
+        .destination = trial->agent->work_dir,
     };
     return work_copy_make(trial->project, &source, err);
 }

@@ -43,8 +43,7 @@ struct search {
 /* ---- finding ---- */
 
 /* Whether another key of the sweep file decides what becomes of it. */
-static bool
-is_declared(const struct sweep_spec *spec, const char *from_top, bool is_dir)
+static bool is_declared(const struct sweep_spec *spec, const char *from_top)
 {
     const char *path = project_path_from_workdir(spec->project.workdir, from_top);
     if (path == NULL) {
@@ -52,20 +51,20 @@ is_declared(const struct sweep_spec *spec, const char *from_top, bool is_dir)
     }
     bool found = spec->config != NULL && strcmp(spec->config->path, path) == 0;
     for (size_t i = 0; i < spec->outputs_len && !found; i++) {
-        found = strcmp(spec->outputs[i].path, path) == 0;
+        found = project_path_contains(spec->outputs[i].path, path);
     }
-    for (size_t i = 0; i < spec->artifacts_len && !found && !is_dir; i++) {
+    for (size_t i = 0; i < spec->artifacts_len && !found; i++) {
         found = glob_match(str_from(spec->artifacts[i].path), str_from(path));
     }
     return found;
 }
 
 /* Takes regular files, and links to them such as `last.ckpt`. */
-static void add_found(struct search *search, const struct walk *walk, const char *name)
+static void add_found(struct search *search, const char *full, const char *name)
 {
-    const char *path = walk->path + strlen(search->dir) + 1;
-    struct found file = { .status = walk->status,
-                          .is_link = S_ISLNK(walk->status.st_mode) };
+    const char *path = full + strlen(search->dir) + 1;
+    struct found file = { .path = NULL };
+    file.is_link = lstat(full, &file.status) == 0 && S_ISLNK(file.status.st_mode);
     if (file.is_link) {
         AUTO_FD int fd = beneath_open(search->fd, path, OPEN_FILE);
         IGNORE_ERR(fstat(fd, &file.status), "then it is left out as a link");
@@ -77,30 +76,20 @@ static void add_found(struct search *search, const struct walk *walk, const char
     }
 }
 
-/* A hidden file in a subdirectory may be part of a model, as `.metadata` is in
- * PyTorch's distributed checkpoints. */
-static bool is_incidental(const struct walk *walk)
-{
-    bool is_dir = S_ISDIR(walk->status.st_mode);
-    return (is_dir || walk->depth == 0) && entry_is_incidental(walk->path, is_dir);
-}
-
 /* Searches `dir`, except for the directory `searched` in it. */
 static void find_below(struct search *search,
                        const char *dir,
                        const char *searched,
                        const char *prefix)
 {
-    const struct trial *trial = search->trial;
     AUTO_WALK struct walk walk = walk_open(dir);
     while (walk_next(&walk)) {
-        bool is_dir = S_ISDIR(walk.status.st_mode);
-        AUTO_FREE char *name = mem_printf("%s%s", prefix, walk.relative);
-        if (strcmp(walk.path, searched) == 0 || is_incidental(&walk)
-            || (prefix[0] == '\0' && is_declared(trial->sweep->spec, name, is_dir))) {
+        if (strcmp(walk.path, searched) == 0
+            || entry_is_incidental(walk.path, S_ISDIR(walk.status.st_mode))) {
             walk_prune(&walk);
-        } else if (!is_dir && !work_copy_has_original(trial->project, name)) {
-            add_found(search, &walk, name);
+        } else if (S_ISREG(walk.status.st_mode)) {
+            AUTO_FREE char *name = mem_printf("%s%s", prefix, walk.relative);
+            add_found(search, walk.path, name);
         }
     }
 }
@@ -112,7 +101,14 @@ static void find_files(struct search *search)
     size_t levels = ancestors_is_unchanged(ancestors) ? 0 : ancestors->levels.len;
     AUTO_STRBUF struct strbuf prefix = STRBUF_INIT(SIZE_MAX / 2);
     const char *searched = ancestors->end;
-    find_below(search, ancestors->end, "", "");
+    size_t len = 0;
+    char *const *written = work_copy_written(search->trial->project, &len);
+    for (size_t i = 0; i < len; i++) {
+        AUTO_FREE char *path = fsx_path_join(ancestors->end, written[i]);
+        if (!is_declared(search->trial->sweep->spec, written[i])) {
+            add_found(search, path, written[i]);
+        }
+    }
     for (size_t i = 0; i < levels; i++) {
         strbuf_adds(&prefix, PARENT_NAME);
         find_below(search, ancestors->levels.ptr[i].dir, searched,
@@ -125,7 +121,7 @@ static void find_checkpoint_files(struct search *search)
 {
     AUTO_WALK struct walk walk = walk_open(search->dir);
     while (walk_next(&walk)) {
-        add_found(search, &walk, walk.relative);
+        add_found(search, walk.path, walk.relative);
     }
 }
 

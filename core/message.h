@@ -126,6 +126,7 @@ struct msg_sweep {
     uint32_t rules; /* SWEEP_RULES when the sweep began; 3 if the sender omits it */
     uint64_t kept_bytes;       /* of an attempt's working copy, at most; 0: none */
     uint64_t checkpoint_bytes; /* the same of its checkpoint directory */
+    int64_t created_ms;        /* 0: unknown */
     bool hashes_files;         /* the coordinator accepts provisional hashes */
     bool preload;              /* run.preload, which `spec` lacks */
 };

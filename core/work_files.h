@@ -29,6 +29,8 @@
 #define TAG_FILES_DISCARDED "winnow.files.discarded"
 #define TAG_FILES_SHARED    "winnow.files.shared"
 #define TAG_FILES_REPEATED  "winnow.files.repeated"
+#define TAG_FILES_REPLACED  "winnow.files.replaced"
+#define TAG_FILES_LINKED    "winnow.files.linked"
 /* The same, ending in a command to which a client adds its --home or --connect. */
 #define TAG_FILES_REUSABLE "winnow.files.reusable"
 #define WARNING_REUSABLE   "reusable_files"

@@ -2,7 +2,13 @@
 /* entry_kind.c – the names and marker files by which entries are recognised. */
 #include "package/package.h"
 
+#include <sys/stat.h>
+
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+
+/* Among more entries, JSON files are annotations of data. */
+#define JSON_CONFIGS_MAX 1000
 
 static bool has(const char *dir, const char *name)
 {
@@ -40,4 +46,30 @@ bool entry_is_incidental(const char *path, bool is_dir)
                && (str_list_has(STR_LIT("__pycache__ node_modules"), ' ', name)
                    || has(path, "CACHEDIR.TAG") || entry_is_environment(path)
                    || entry_is_home(path)));
+}
+
+struct tree_census tree_census(const char *dir, bool stops_at_source)
+{
+    struct tree_census census = { .entries = 0 };
+    bool has_json = false;
+    VEC(char *) queue = { 0 };
+    vec_push(&queue, mem_strdup(dir));
+    for (size_t i = 0;
+         i < queue.len && census.entries <= DATASET_ENTRIES_MAX && !census.has_source;
+         i++) {
+        AUTO_DIR struct dir entries = dir_open(queue.ptr[i]);
+        while (census.entries <= DATASET_ENTRIES_MAX && dir_next(&entries)) {
+            census.entries++;
+            if (S_ISDIR(dir_type(&entries))) {
+                vec_push(&queue, fsx_path_join(queue.ptr[i], entries.name));
+            } else if (str_ends(str_from(entries.name), STR_LIT(".json"))) {
+                has_json = true;
+            } else if (stops_at_source) {
+                census.has_source |= file_role_of(entries.name, false) <= ROLE_CONFIG;
+            }
+        }
+    }
+    vec_destroy_all(&queue, mem_free);
+    census.has_source |= has_json && census.entries <= JSON_CONFIGS_MAX;
+    return census;
 }

@@ -79,6 +79,7 @@ add_weight(struct copy_cost *sum, const char *path, const struct stat *status)
     sum->has_model |= is_model;
     sum->value += ENTRY_WEIGHT;
     sum->entries++;
+    sum->bytes += (uint64_t)status->st_size;
     if (S_ISREG(mode)) {
         sum->value += (uint64_t)status->st_size / (is_model ? MODEL_DISCOUNT : 1);
     } else if (!S_ISDIR(mode) && !S_ISLNK(mode)) {

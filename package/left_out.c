@@ -39,6 +39,11 @@ bool left_out_has(const struct left_out *list, const char *path)
 void left_out_print(const struct left_out *list, struct strbuf *out)
 {
     strbuf_add(out, list->directory, strlen(list->directory) + 1);
+    if (list->git_head != NULL) {
+        strbuf_addc(out, LEFT_OUT_GIT);
+        strbuf_add(out, ".git", sizeof ".git");
+        strbuf_add(out, list->git_head, strlen(list->git_head) + 1);
+    }
     for (size_t i = 0; i < list->entries.len; i++) {
         const struct left_out_entry *entry = &list->entries.ptr[i];
         const char *target = text_or(entry->target, "");
@@ -61,9 +66,11 @@ struct left_out left_out_parse(struct str text)
     while (str_split_next(&text, '\0', &field)
            && str_split_next(&text, '\0', &target)) {
         char kind = str_at(field, 0);
-        if ((kind == LEFT_OUT_LINKED || kind == LEFT_OUT_LARGE
-             || kind == LEFT_OUT_SMALL)
-            && str_is_inner_path(str_sub(field, 1, field.len))) {
+        if (kind == LEFT_OUT_GIT && list.git_head == NULL) {
+            list.git_head = mem_strdup(target.ptr);
+        } else if ((kind == LEFT_OUT_LINKED || kind == LEFT_OUT_LARGE
+                    || kind == LEFT_OUT_SMALL)
+                   && str_is_inner_path(str_sub(field, 1, field.len))) {
             left_out_add(&list, (enum left_out_kind)kind, field.ptr + 1,
                          target.len > 0 ? target.ptr : NULL);
         }
@@ -87,4 +94,5 @@ void left_out_fini(struct left_out *list)
     }
     vec_free_members(&list->entries, path);
     mem_free(mem_take(&list->directory));
+    mem_free(mem_take(&list->git_head));
 }

@@ -31,6 +31,10 @@ struct package_filter {
     const char *workdir; /* `project.workdir`; borrowed */
     bool may_miss;       /* a pattern that matches nothing is no error */
     enum package_sharing sharing;
+    bool is_frozen; /* sharing then covers all data, ignored or not, and the commit is
+                       noted */
+    char *program; /* the path of the command's first word, which is never data; or NULL
+                    */
     char *
         *unshared; /* patterns of files that trials must not share, although ignored */
     size_t unshared_len;

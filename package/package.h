@@ -23,6 +23,24 @@ bool entry_is_database(const char *path);
 /* Hidden files, caches, environments and homes, which are never a trial's results. */
 bool entry_is_incidental(const char *path, bool is_dir);
 
+/* A directory's entries at all depths, found without reading their status. */
+struct tree_census {
+    size_t entries;  /* counting stops above DATASET_ENTRIES_MAX */
+    bool has_source; /* code or config files; only with `stops_at_source` */
+};
+struct tree_census tree_census(const char *dir, bool stops_at_source);
+
+/* ---- git_stand_in.c: a working copy's `.git`. It borrows the objects of the user's
+ * repository, which no git command in the copy can change. Blocking. */
+
+/* The directory with the HEAD of the working tree `top`. Owned. */
+char *git_directory(const char *top) MUST_USE;
+/* "COMMIT", then " REF" on a branch. Owned; NULL: there is no commit. */
+char *git_head_read(const char *top) MUST_USE;
+/* Creates `dir` at that head, or at the current one for NULL. If the repository cannot
+ * be read, it stays empty, and still marks the project's root. */
+void git_stand_in_make(const char *dir, const char *top, const char *head);
+
 /* ---- project_ignore.c: the ignore files at a project's top and in its working
  * directory. Paths start at the top. Blocking. */
 
@@ -54,6 +72,7 @@ struct gitignore_file {
 /* The cost of copying an entry. */
 struct copy_cost {
     uint64_t value;
+    uint64_t bytes;
     size_t entries;
     bool has_model;
 };
@@ -108,6 +127,7 @@ enum left_out_kind {
     LEFT_OUT_LINKED =
         'l',              /* a link that leaves the project, or a virtual environment */
     LEFT_OUT_LARGE = 'd', /* ignored, and linked: trials share it */
+    LEFT_OUT_GIT = 'g',   /* `.git`, with its head as the target */
     LEFT_OUT_SMALL = 's'  /* ignored, and copied */
 };
 
@@ -121,6 +141,7 @@ struct left_out_entry {
 struct left_out {
     char *directory; /* absolute */
     VEC(struct left_out_entry) entries;
+    char *git_head; /* see git_head_read; NULL: not recorded */
 };
 
 /* Copies the strings. */

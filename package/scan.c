@@ -13,6 +13,7 @@
 #include "base/num.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 #include "base/sys/shared_fs.h"
 #include "base/text.h"
 #include "package/ignore.h"
@@ -28,6 +29,8 @@
 #include <unistd.h>
 
 #define OUT_OF_IT "name it in " IGNORE_FILE
+/* A larger file with the name of a config file or a model is not frozen. */
+#define FROZEN_BYTES_MAX (1 << 20)
 
 struct scanner {
     struct scan *scan;
@@ -172,15 +175,50 @@ static bool is_unshared(const struct package_filter *filter, const char *path)
     return found;
 }
 
-/* Besides what git ignores, that is the rest of the repository around the working
- * directory. */
-static bool may_be_data(const struct scanner *s, const char *path, bool is_dir)
+static bool is_source(const struct scanner *s, const struct scan_entry *entry)
 {
-    const char *workdir = s->filter->workdir;
-    if (workdir != NULL && !text_has_head(path, workdir, '/')) {
-        return strcmp(path, workdir) != 0 && !text_has_head(workdir, path, '/');
+    if (S_ISDIR(entry->stat.st_mode)) {
+        AUTO_FREE char *full = fsx_path_join(s->ignored.root, entry->path);
+        return !directory_is_tool_output(text_base_name(full))
+               && !ignored_data_git_ignores(&s->ignored, entry->path, true)
+               && tree_census(full, true).has_source;
     }
-    return ignored_data_git_ignores(&s->ignored, path, is_dir);
+    enum file_role role =
+        file_role_of(entry->path, (entry->stat.st_mode & S_IXUSR) != 0);
+    return role == ROLE_CODE
+           || (role == ROLE_CONFIG && entry->stat.st_size <= FROZEN_BYTES_MAX);
+}
+
+static bool leads_to(const char *path, const char *goal)
+{
+    return goal != NULL && (strcmp(path, goal) == 0 || text_has_head(goal, path, '/'));
+}
+
+/* Besides what git ignores, that is the rest of the repository around the working
+ * directory. In a frozen project, it is everything but the source. */
+static bool may_be_data(const struct scanner *s, const struct scan_entry *entry)
+{
+    const char *path = entry->path;
+    const char *workdir = s->filter->workdir;
+    if (leads_to(path, workdir) || leads_to(path, s->filter->program)) {
+        return false;
+    }
+    if (s->filter->is_frozen) {
+        return !is_source(s, entry);
+    }
+    return (workdir != NULL && !text_has_head(path, workdir, '/'))
+           || ignored_data_git_ignores(&s->ignored, path, S_ISDIR(entry->stat.st_mode));
+}
+
+/* Such an entry would make packing fail, although a run by hand works. */
+static bool cannot_be_frozen(const struct scanner *s, const struct scan_entry *entry)
+{
+    mode_t mode = entry->stat.st_mode;
+    enum file_role role = file_role_of(entry->path, (mode & S_IXUSR) != 0);
+    bool is_steady =
+        S_ISDIR(mode) || (S_ISREG(mode) && role != ROLE_LOG && role != ROLE_DATABASE);
+    return !S_ISLNK(mode) && !leads_to(entry->path, s->filter->program)
+           && (!is_steady || faccessat(s->scan->root, entry->path, R_OK, 0) != 0);
 }
 
 /* Notes an entry that agents take from the directory itself, or that is weighed first,
@@ -199,14 +237,15 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
         left_out_add(&s->scan->left_out, LEFT_OUT_LINKED, path, entry->target);
         return true;
     }
-    if (S_ISDIR(mode) && entry_is_environment(full)) {
+    if ((S_ISDIR(mode) && entry_is_environment(full))
+        || (s->filter->is_frozen && cannot_be_frozen(s, entry))) {
         left_out_add(&s->scan->left_out, LEFT_OUT_LINKED, path, NULL);
         return true;
     }
-    bool by_git = !is_ignored && s->sharing == SHARE_GIT_IGNORED
-                  && may_be_data(s, path, S_ISDIR(mode));
+    bool by_git =
+        !is_ignored && s->sharing == SHARE_GIT_IGNORED && may_be_data(s, entry);
     if ((!is_ignored && !by_git) || (!S_ISDIR(mode) && !S_ISREG(mode))
-        || is_unshared(s->filter, path)) {
+        || ((is_ignored || !s->filter->is_frozen) && is_unshared(s->filter, path))) {
         return false;
     }
     struct ignored_entry ignored = { .path = mem_strdup(path), .by_git = by_git };
@@ -337,7 +376,10 @@ static enum err_code place_ignored(struct scanner *s, size_t from)
     s->sharing = SHARE_IGNORED;
     for (size_t i = from; code == ERR_OK && i < s->ignored.entries.len; i++) {
         const struct ignored_entry *entry = &s->ignored.entries.ptr[i];
-        if (entry->by_git && entry->is_small && !entry->weight.has_model) {
+        bool has_model =
+            entry->weight.has_model
+            && (!s->filter->is_frozen || entry->weight.bytes > FROZEN_BYTES_MAX);
+        if (entry->by_git && entry->is_small && !has_model) {
             code = add_entry(s, mem_strdup(entry->path));
         } else {
             left_out_add(&s->scan->left_out,
@@ -406,6 +448,10 @@ enum err_code scan_folder(const char *folder,
                          .filter = bounds.filter,
                          .files_max = bounds.files_max,
                          .err = err };
+    if (s.sharing != SHARE_NOTHING && s.filter->is_frozen) {
+        AUTO_FREE char *top = git_find_top(folder);
+        scan.left_out.git_head = top != NULL ? git_head_read(top) : NULL;
+    }
     enum err_code code = scan_all(&s);
     project_ignore_fini(&s.ignore);
     ignored_data_fini(&s.ignored);

@@ -2,7 +2,8 @@
 /* writes.c - the part of the preloaded library (see flush.c) that sees a program change
  * files. Before each such call, it
  *
- *   - replaces a working copy's link to a large file, if that is about to be truncated;
+ *   - replaces a working copy's link to the user's file by a file of its own;
+ *   - saves the user's file if an isolated trial is about to replace it all the same;
  *   - lists a file outside the copy in the trial's log (writes.h), if there is one;
  *   - and then saves its content below $WINNOW_KEEP, if that is set.
  *
@@ -25,6 +26,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 #pragma weak dlsym /* before glibc 2.34, only in programs that link libdl */
@@ -105,24 +107,6 @@ static const char *below(const char *real, const char *variable, char *buffer)
 
 /* ---- before a change ---- */
 
-/* Leaves an empty file, because the program may open it without O_CREAT. */
-static NOINLINE void replace_own_link(int dir, const char *path, const char *original)
-{
-    char real[PATH_MAX];
-    char target[PATH_MAX];
-    struct stat status;
-    size_t len = strlen(original);
-    const char *rest = resolve(dir, path, O_NOFOLLOW, real)
-                           ? below(real, "WINNOW_COPY", target)
-                           : NULL;
-    if (rest != NULL && read_link(dir, path, target)
-        && strncmp(target, original, len) == 0 && strcmp(target + len, rest) == 0
-        && sys_stat(dir, path, &status, 0) && S_ISREG(status.st_mode)
-        && syscall(SYS_unlinkat, dir, path, 0) == 0) {
-        close(sys_open(dir, path, O_CREAT | O_CLOEXEC, status.st_mode & 0777));
-    }
-}
-
 /* The program must not replace a file that could not be saved. */
 static void exit_if_full(const char *path)
 {
@@ -132,13 +116,21 @@ static void exit_if_full(const char *path)
     }
 }
 
-static void copy_file(const char *from, const char *to, const struct stat *status)
+/* Copies to a temporary name beside `to`, which `part` receives, because a part must
+ * not pass for the whole. */
+static bool
+copy_beside(const char *from, const char *to, const struct stat *status, char *part)
 {
-    int out = sys_open(AT_FDCWD, to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    if (snprintf(part, PATH_MAX, "%s.%d.%ld", to, getpid(), now.tv_nsec) >= PATH_MAX) {
+        return false;
+    }
+    int out = sys_open(AT_FDCWD, part, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
                        status->st_mode & 0777);
     if (out < 0) {
         exit_if_full(from);
-        return;
+        return false;
     }
     int in = sys_open(AT_FDCWD, from, O_RDONLY | O_CLOEXEC, 0);
     long sent = 0;
@@ -148,18 +140,27 @@ static void copy_file(const char *from, const char *to, const struct stat *statu
     futimens(out, (struct timespec[]){ status->st_atim, status->st_mtim });
     close(in);
     if (close(out) != 0 || sent < 0) {
-        syscall(SYS_unlinkat, AT_FDCWD, to, 0); /* a part must not pass for the whole */
+        syscall(SYS_unlinkat, AT_FDCWD, part, 0);
         exit_if_full(from);
+        return false;
     }
+    return true;
 }
 
-/* The first version that is saved stays. */
-static void
+static void sys_rename(const char *from, const char *to)
+{
+    syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
+}
+
+/* The first version that is saved stays: a concurrent trial may have truncated the file
+ * while this one read it. Returns whether this call saved it. */
+static NOINLINE bool
 keep(const char *real, const struct stat *status, enum writes_action action, char *kept)
 {
-    if (!join(kept, getenv("WINNOW_KEEP"), real)
-        || (action == WRITES_UPDATE && status->st_size > UPDATE_KEPT_MAX)) {
-        return;
+    char part[PATH_MAX];
+    if ((action == WRITES_UPDATE && status->st_size > UPDATE_KEPT_MAX)
+        || access(kept, F_OK) == 0) {
+        return false;
     }
     for (char *at = strchr(kept + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
         *at = '\0';
@@ -167,10 +168,128 @@ keep(const char *real, const struct stat *status, enum writes_action action, cha
         *at = '/';
     }
     bool loses_name = action == WRITES_UNLINK || action == WRITES_RENAME_TO;
-    if (!loses_name || link(real, kept) != 0) {
-        copy_file(real, kept, status);
+    if (loses_name && link(real, kept) == 0) {
+        return true;
+    }
+    if (!copy_beside(real, kept, status, part)) {
+        return false;
+    }
+    if (link(part, kept) != 0 && access(kept, F_OK) != 0) {
+        sys_rename(part, kept); /* the file system has no hard links */
+    }
+    syscall(SYS_unlinkat, AT_FDCWD, part, 0);
+    return true;
+}
+
+/* ---- isolation; `status` is of the regular file that `path` leads to ---- */
+
+/* A link that the program has made to another of its files is left alone. */
+static bool
+is_link_to_original(const char *real, const struct stat *status, char *buffer)
+{
+    struct stat own;
+    struct stat original;
+    const char *rest = below(real, "WINNOW_COPY", buffer);
+    return rest != NULL && sys_stat(AT_FDCWD, real, &own, AT_SYMLINK_NOFOLLOW)
+           && (S_ISLNK(own.st_mode) ? join(buffer, getenv("WINNOW_ORIGINAL"), rest)
+                                          && sys_stat(AT_FDCWD, buffer, &original, 0)
+                                          && original.st_ino == status->st_ino
+                                          && original.st_dev == status->st_dev
+                                    : own.st_nlink > 1);
+}
+
+/* Returns whether the program now has a file of its own. Updates through a symbolic
+ * link are meant to be shared, as those of a database are. */
+static NOINLINE bool
+separate_link(int dir, const char *path, struct stat status, enum writes_action action)
+{
+    char real[PATH_MAX];
+    char buffer[PATH_MAX];
+    bool truncates = action == WRITES_TRUNCATE;
+    status.st_size = truncates ? 0 : status.st_size;
+    bool is_link =
+        (resolve(dir, path, 0, real) && is_link_to_original(real, &status, buffer))
+        || (truncates && resolve(dir, path, O_NOFOLLOW, real)
+            && is_link_to_original(real, &status, buffer));
+    if (!is_link || status.st_size > UPDATE_KEPT_MAX
+        || !copy_beside(real, real, &status, buffer)) {
+        return false;
+    }
+    sys_rename(buffer, real);
+    return true;
+}
+
+/* Caches and environments replace their files all the time. */
+static bool is_disposable(const char *real, char *buffer)
+{
+    const char *original = getenv("WINNOW_ORIGINAL");
+    size_t common = 0; /* the project itself may be below a hidden directory */
+    for (size_t i = 0; real[i] != '\0' && (real[i] == original[i] || real[i] == '/');
+         i++) {
+        common = real[i] == '/' ? i : common;
+        if (real[i] != original[i]) {
+            break;
+        }
+    }
+    return strstr(real + common, "/.") != NULL || strstr(real, "/__pycache__/") != NULL
+           || strstr(real, "/site-packages/") != NULL || strncmp(real, "/sys/", 5) == 0
+           || below(real, "XDG_CACHE_HOME", buffer) != NULL
+           || below(real, "WINNOW_COPY", buffer) != NULL
+           || below(real, "WINNOW_TMP", buffer) != NULL
+           || below(real, "WINNOW_CHECKPOINT_DIR", buffer) != NULL;
+}
+
+static NOINLINE void keep_users_file(int dir,
+                                     const char *path,
+                                     const struct stat *status,
+                                     enum writes_action action)
+{
+    char real[PATH_MAX];
+    char buffer[PATH_MAX];
+    const char *sweep = getenv("WINNOW_SWEEP");
+    if (sweep != NULL && resolve(dir, path, 0, real) && !is_disposable(real, buffer)
+        && join(buffer, getenv("WINNOW_ORIGINAL"), REPLACED_DIR)
+        && append(buffer, sweep) && append(buffer, real)
+        && keep(real, status, action, buffer)
+        && join(buffer, getenv("WINNOW_TMP"), REPLACED_NOTE)) {
+        syscall(SYS_symlinkat, real, AT_FDCWD, buffer);
     }
 }
+
+static bool predates_sweep(const struct stat *status)
+{
+    long created_ms =
+        0; /* not by strtol, which needs a newer glibc if built with one */
+    for (const char *at = getenv(SWEEP_TIME_VARIABLE); at != NULL && *at != '\0';
+         at++) {
+        created_ms = created_ms * 10 + (*at - '0');
+    }
+    return status->st_mtim.tv_sec * 1000 + status->st_mtim.tv_nsec / 1000000
+           < created_ms;
+}
+
+static void isolate(int dir, const char *path, int flags, enum writes_action action)
+{
+    struct stat status;
+    bool opens = action == WRITES_TRUNCATE || action == WRITES_UPDATE;
+    if ((flags & O_EXCL) || !sys_stat(dir, path, &status, AT_SYMLINK_NOFOLLOW)) {
+        return;
+    }
+    bool is_link = S_ISLNK(status.st_mode) || status.st_nlink > 1;
+    if ((opens && is_link && !sys_stat(dir, path, &status, 0))
+        || !S_ISREG(status.st_mode)
+        || (opens && is_link && separate_link(dir, path, status, action))) {
+        return;
+    }
+    bool loses_content = action == WRITES_TRUNCATE || action == WRITES_UNLINK
+                         || action == WRITES_RENAME_TO;
+    if (loses_content && status.st_size > 0 && predates_sweep(&status)
+        && getenv("WINNOW_KEEP") == NULL) {
+        keep_users_file(dir, path, &status, action);
+    }
+}
+
+/* ---- the log ---- */
 
 static bool log_has(int log, const char *text)
 {
@@ -205,7 +324,9 @@ record(int log, int dir, const char *path, int flags, enum writes_action action)
     head[1] = WRITES_MISSING;
     if (exists && action != WRITES_TEMPORARY && !log_has(log, head + 1)) {
         head[1] = WRITES_EXISTED;
-        keep(real, &status, action, buffer);
+        if (join(buffer, getenv("WINNOW_KEEP"), real)) {
+            keep(real, &status, action, buffer);
+        }
     }
     buffer[0] = '\0';
     if (lseek(log, 0, SEEK_END) < WRITES_BYTES_MAX && !log_has(log, head)
@@ -228,11 +349,8 @@ static NOINLINE int open_log(void)
 static void before(int dir, const char *path, int flags, enum writes_action action)
 {
     int error = errno;
-    const char *original = getenv("WINNOW_ORIGINAL");
-    char byte;
-    if (original != NULL && (flags & (O_TRUNC | O_EXCL)) == O_TRUNC
-        && syscall(SYS_readlinkat, dir, path, &byte, 1L) > 0) {
-        replace_own_link(dir, path, original);
+    if (path != NULL && getenv("WINNOW_ORIGINAL") != NULL) {
+        isolate(dir, path, flags, action);
     }
     int log = path != NULL ? open_log() : -1;
     if (log >= 0) {

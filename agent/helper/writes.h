@@ -21,4 +21,11 @@ enum writes_action {
 #define WRITES_EXISTED '\1'
 #define WRITES_MISSING '\2'
 
+/* An isolated trial saves a file that is older than its sweep, in Unix milliseconds,
+ * before it replaces it. The file's path follows $WINNOW_ORIGINAL, REPLACED_DIR and the
+ * sweep's id. REPLACED_NOTE, after $WINNOW_TMP, links to the first such file. */
+#define SWEEP_TIME_VARIABLE "WINNOW_SWEEP_TIME"
+#define REPLACED_DIR        "/.winnow/replaced/"
+#define REPLACED_NOTE       "/.replaced"
+
 #endif

@@ -537,6 +537,20 @@ void preparations_refresh(const struct preparer *preparer)
     }
 }
 
+struct work_copies *preparations_share_copies(const struct preparer *preparer,
+                                              const char *original)
+{
+    struct work_copies *copies = NULL;
+    size_t pos = 0;
+    void *value = NULL;
+    while (copies == NULL && map_u64_next(&preparer->table, &pos, NULL, &value)) {
+        const struct preparation *prep = value;
+        copies =
+            prep->made != NULL ? work_copies_share(prep->made->copies, original) : NULL;
+    }
+    return copies;
+}
+
 void preparations_drop_copies(const struct preparer *preparer)
 {
     size_t pos = 0;

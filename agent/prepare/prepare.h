@@ -261,6 +261,9 @@ bool preparations_next(struct preparer *preparer, struct agent_event *event);
 void preparations_refresh(const struct preparer *preparer);
 /* Copies of projects that were made so far are not used again. */
 void preparations_drop_copies(const struct preparer *preparer);
+/* See work_copies_share; from any sweep that has some. */
+struct work_copies *preparations_share_copies(const struct preparer *preparer,
+                                              const char *original) MUST_USE;
 /* The agent works for another home now. */
 void preparations_drop(struct preparer *preparer);
 /* Lets go of everything; `closed` comes from the loop. */
@@ -303,6 +306,7 @@ struct sweep_file {
     struct blob_hash package;  /* of the project; empty: `directory` is used itself */
     uint64_t package_bytes;    /* 0: the coordinator does not have it */
     bool keeps_work_files, keeps_checkpoints; /* see core/work_files.h */
+    int64_t created_ms;                       /* 0: unknown */
     bool stages_files;                        /* the coordinator hashes large files */
     char *checkpoint_path;      /* of run.checkpoint.path, absolute; NULL: not given */
     struct sweep_spec *spec;    /* NULL when `error` is set */

@@ -80,6 +80,7 @@ static enum err_code sweep_file_load(struct sweep_file *file,
     file->preload = message->preload;
     file->keeps_work_files = message->kept_bytes > 0;
     file->keeps_checkpoints = message->checkpoint_bytes > 0;
+    file->created_ms = message->created_ms;
     file->stages_files = message->hashes_files;
     if (file->spec->run.checkpoint == CHECKPOINT_PATH) {
         file->checkpoint_path = fsx_path_join(text_or(message->directory, "/"),

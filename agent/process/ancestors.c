@@ -8,6 +8,7 @@
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 
 /* A directory with more entries gets no links. Programs often refer to the project's
  * neighbours, but hardly to other users' entries in /home or /scratch. */
@@ -60,9 +61,12 @@ link_level(const struct ancestors *ancestors, size_t index, const char *inner)
     while (fd >= 0 && dir_next(&entries)) {
         AUTO_FREE char *target = mem_printf("%s%s", original, entries.name);
         /* Programs find their root by `.git`, and would otherwise climb into the user's
-         * own directory. git ignores an empty one, but would change a linked one. */
+         * own directory. git would change a linked one. */
         if (strcmp(entries.name, ".git") == 0) {
-            IGNORE_ERR(mkdirat(fd, entries.name, 0777), "few programs need it");
+            AUTO_FREE char *own = fsx_path_join(dir, entries.name);
+            AUTO_FREE char *top = git_find_top(ancestors->end + strlen(ancestors->top));
+            bool is_nearest = top != NULL && strlen(top) < strlen(original);
+            git_stand_in_make(own, original, is_nearest ? ancestors->git_head : NULL);
         } else if (strcmp(entries.name, inner) != 0 && !is_system_directory(target)) {
             IGNORE_ERR(symlinkat(target, fd, entries.name),
                        "the program reports what it lacks");
@@ -72,11 +76,14 @@ link_level(const struct ancestors *ancestors, size_t index, const char *inner)
 
 enum err_code directory_restore(const char *path, mode_t mode, struct err *err)
 {
-    struct stat now;
+    struct stat now = { 0 };
     mode = (mode & 0777U) | S_IRWXU;
     if (lstat(path, &now) != 0 || !S_ISDIR(now.st_mode)) {
-        enum err_code code = fsx_remove_tree(path, err);
-        return code == ERR_OK ? fsx_mkdirs(path, mode, err) : code;
+        if (fsx_remove_tree(path, err) != ERR_OK
+            || fsx_mkdirs(path, mode, err) != ERR_OK) {
+            return err->code;
+        }
+        IGNORE_ERR(lstat(path, &now), "then chmod fails");
     }
     /* A directory that has inherited its group still passes it on. */
     return (now.st_mode & 0777U) == mode

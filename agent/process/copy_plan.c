@@ -1,17 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* copy_plan.c – decides which entries of a project are copied and which are linked.
- *
- * Directories are real, so that programs can write to them and clear them; large files
- * are links. A tree with too many entries is linked as a whole, not in parts, because
- * os.walk and find would silently skip linked subdirectories. */
+/* copy_plan.c – lists the entries of a working copy, as package/rules/ places them. */
 #include "agent/process/copy_plan.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
-#include "base/sys/walk.h"
+#include "base/sys/network_fs.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "package/ignore.h"
@@ -19,22 +16,12 @@
 /* Sources must be copies: through a link, `__file__` resolves to the user's directory.
  */
 #define SOURCE_BYTES_MAX ((off_t)64 * 1024)
-/* Enough for the outputs of earlier runs; more entries are a dataset. */
-#define WRITTEN_ENTRIES_MAX 20000
-
-/* What becomes of a directory's entries. */
-enum policy {
-    POLICY_PACKAGE, /* copied as they are */
-    POLICY_COPY,    /* copied */
-    POLICY_WEIGH,   /* each is copied if it is small */
-    POLICY_MIRROR,  /* large files are linked */
-    POLICY_PARTIAL, /* so are subdirectories that no trial writes to */
-    POLICY_LINK     /* the directory itself is a link */
-};
 
 struct listing {
-    const struct copy_entry *directory;
-    enum policy policy;
+    struct copy_entry *directory;
+    enum copy_placement placement;
+    bool is_packaged;
+    bool is_surplus; /* see struct entry_facts */
 };
 
 struct paths {
@@ -45,6 +32,7 @@ struct planner {
     struct copy_plan *plan;
     const struct copy_source *source;
     char *root; /* the real path of the user's directory */
+    struct copy_purpose purpose;
     struct project_ignore ignore;
     struct paths code, written, growing; /* below the top */
     VEC(struct listing) pending;
@@ -94,6 +82,9 @@ static void list_special_paths(struct planner *p)
     for (size_t i = 0; i < project->writes_len; i++) {
         add_path(p, &p->written, NULL, project->writes[i]);
     }
+    for (size_t i = 0; project->freeze && i < spec->outputs_len; i++) {
+        add_path(p, &p->written, project->workdir, spec->outputs[i].path);
+    }
     if (project->needs_copy) {
         add_path(p, &p->written, project->workdir, spec->config->path);
     }
@@ -104,77 +95,77 @@ static void list_special_paths(struct planner *p)
 
 /* ---- one entry ---- */
 
-static enum policy
-policy_by_weight(const struct planner *p, const char *path, bool is_dir)
+/* Only where the placement depends on it, because weighing reads the disk. */
+static enum entry_size weigh_entry(struct planner *p,
+                                   const struct copy_entry *entry,
+                                   const struct entry_facts *facts)
 {
-    static const enum policy policies[] = { [ENTRY_COPIED] = POLICY_COPY,
-                                            [ENTRY_SPLIT] = POLICY_MIRROR,
-                                            [ENTRY_LINKED] = POLICY_LINK };
-    const struct sweep_spec *spec = p->source->spec;
-    bool is_left_out = p->source->package != NULL;
-    bool is_data = is_dir && project_ignore_matches(&p->ignore, path, true);
-    if (!is_left_out && is_data && !spec->project.keeps_files) {
-        return POLICY_LINK; /* the copy is only for the config file */
+    bool shares_allowance =
+        !facts->is_directory && (facts->parent == AS_MIRROR || facts->is_surplus);
+    if ((facts->parent != AS_ENTRIES && !shares_allowance) || facts->is_unique
+        || facts->is_environment
+        || (facts->is_directory
+                ? facts->leads_to_code
+                : entry->status.st_size <= SOURCE_BYTES_MAX && !facts->is_surplus)) {
+        return SIZE_SMALL;
     }
-    /* A container cannot follow links, and a config file alone asks for a full copy. */
-    bool is_full =
-        spec->project.needs_copy && spec->project.workdir == NULL && !is_data;
-    if (!is_left_out && (is_full || sweep_spec_env(spec)->kind == ENV_DOCKER)) {
-        return POLICY_COPY;
-    }
-    return policies[ignored_data_place(p->root, path, &(uint64_t){ 0 })];
+    enum entry_placement weight = ignored_data_place(
+        p->root, entry->path, shares_allowance ? &p->copied : &(uint64_t){ 0 });
+    return weight == ENTRY_COPIED                          ? SIZE_SMALL
+           : weight == ENTRY_LINKED && facts->is_directory ? SIZE_MANY
+                                                           : SIZE_LARGE;
 }
 
-/* Other trials may write to other subdirectories than the listed one. */
-static enum policy policy_of_written(const char *dir)
+static struct entry_facts
+facts_of_path(const struct planner *p, const char *path, const struct listing *in)
 {
-    AUTO_WALK struct walk walk = walk_open(dir);
-    size_t entries = 0;
-    while (entries <= WRITTEN_ENTRIES_MAX && walk_next(&walk)) {
-        entries++;
-    }
-    return entries <= WRITTEN_ENTRIES_MAX ? POLICY_MIRROR : POLICY_PARTIAL;
+    return (struct entry_facts){ .parent = in->placement,
+                                 .is_surplus = in->is_surplus,
+                                 .is_database =
+                                     file_role_of(path, false) == ROLE_DATABASE,
+                                 .leads_to_code = leads_to(path, &p->code),
+                                 .is_written = leads_to(path, &p->written) };
 }
 
-static enum policy directory_policy(const struct planner *p,
-                                    const struct copy_entry *entry,
-                                    enum policy parent)
+static struct entry_facts
+facts_of(struct planner *p, const struct copy_entry *entry, const struct listing *in)
 {
-    if (entry_is_home(entry->source)
-        && !project_path_contains(entry->path, p->source->spec->project.workdir)) {
-        return POLICY_LINK;
+    struct entry_facts facts = facts_of_path(p, entry->path, in);
+    mode_t mode = entry->status.st_mode;
+    facts.is_directory = S_ISDIR(mode);
+    facts.is_unique = (!S_ISDIR(mode) && !S_ISREG(mode))
+                      || access(entry->source, R_OK) != 0
+                      || entry_is_database(entry->source);
+    if (facts.is_directory) {
+        facts.is_unique |=
+            entry_is_home(entry->source)
+            && !project_path_contains(entry->path, p->source->spec->project.workdir);
+        facts.is_environment = entry_is_environment(entry->source);
+        facts.is_growing = leads_to(entry->path, &p->growing);
+        facts.is_tool_output = directory_is_tool_output(text_base_name(entry->path));
+        facts.is_ignored = project_ignore_matches(&p->ignore, entry->path, true);
+        facts.is_nested =
+            in->directory->parent != NULL && !leads_to(in->directory->path, &p->code);
     }
-    if (parent != POLICY_COPY && entry_is_environment(entry->source)) {
-        return POLICY_LINK;
-    }
-    if (leads_to(entry->path, &p->code)) {
-        return parent == POLICY_COPY ? POLICY_COPY : POLICY_WEIGH;
-    }
-    bool is_written = leads_to(entry->path, &p->written);
-    enum policy policy = parent;
-    if (leads_to(entry->path, &p->growing)
-        || (parent == POLICY_PARTIAL && !is_written)) {
-        policy = POLICY_LINK;
-    } else if (parent == POLICY_WEIGH || parent == POLICY_PARTIAL) {
-        policy = policy_by_weight(p, entry->path, true);
-    }
-    return policy == POLICY_LINK && is_written ? policy_of_written(entry->source)
-                                               : policy;
+    facts.size = weigh_entry(p, entry, &facts);
+    return facts;
 }
 
-static bool
-copies_file(struct planner *p, const struct copy_entry *entry, enum policy parent)
+static enum copy_placement
+place(struct planner *p, const struct copy_entry *entry, const struct listing *in)
 {
-    if (entry_is_database(entry->source)) {
-        return false;
+    struct entry_facts facts = facts_of(p, entry, in);
+    enum copy_placement placement = place_entry(&facts, &p->purpose);
+    if (facts.size != SIZE_MANY
+        || (placement != AS_MIRROR && placement != AS_DATASET)) {
+        return placement;
     }
-    if (parent == POLICY_COPY || leads_to(entry->path, &p->written)
-        || (parent != POLICY_PARTIAL && entry->status.st_size <= SOURCE_BYTES_MAX)) {
-        return true;
-    }
-    return parent == POLICY_WEIGH
-               ? policy_by_weight(p, entry->path, false) == POLICY_COPY
-               : ignored_data_place(p->root, entry->path, &p->copied) == ENTRY_COPIED;
+    size_t entries = tree_census(entry->source, false).entries;
+    facts.size = entries > DATASET_ENTRIES_MAX  ? SIZE_HUGE
+                 : entries > OUTPUT_ENTRIES_MAX ? SIZE_DATASET
+                                                : SIZE_MANY;
+    p->plan->too_large = facts.size == SIZE_HUGE ? entry->path : p->plan->too_large;
+    return place_entry(&facts, &p->purpose);
 }
 
 static void set_source(struct copy_entry *entry, const char *source)
@@ -214,60 +205,91 @@ static void resolve_link(const struct planner *p, struct copy_entry *entry)
     }
 }
 
-/* `own` is POLICY_LINK for a link, and otherwise matters only for a directory. */
-static void push_entry(struct planner *p, struct copy_entry made, enum policy own)
+static struct copy_entry *push_entry(struct planner *p, struct copy_entry made)
 {
     struct copy_entry *entry = mem_dup(&made, sizeof made);
-    bool is_directory = S_ISDIR(entry->status.st_mode);
-    entry->kind = own == POLICY_LINK ? COPY_LINK
-                  : is_directory     ? COPY_DIRECTORY
-                                     : COPY_FILE;
-    entry->may_change = own != POLICY_LINK && own != POLICY_PACKAGE;
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&p->plan->entries, entry);
     map_str_set(&p->plan->by_path, str_from(entry->path), entry);
-    if (entry->kind == COPY_DIRECTORY && entry->source != NULL) {
-        vec_push(&p->pending, ((struct listing){ entry, own }));
+    if (entry->parent != NULL) {
+        entry->parent->children += str_hash64(str_from(entry->path));
+    }
+    return entry;
+}
+
+/* A package has no times and only the executable bit. */
+static void take_original_status(const struct planner *p, struct copy_entry *entry)
+{
+    AUTO_FREE char *path = fsx_path_join(p->root, entry->path);
+    const struct project *project = &p->source->spec->project;
+    struct stat *own = &entry->status;
+    struct stat original;
+    own->st_mode |= S_IWUSR;
+    if (project->git == NULL && project->archive == NULL && lstat(path, &original) == 0
+        && ((original.st_mode ^ own->st_mode) & (S_IFMT | S_IXUSR)) == 0
+        && (!S_ISREG(own->st_mode) || original.st_size == own->st_size)) {
+        own->st_mode = original.st_mode;
+        own->st_mtim = original.st_mtim;
     }
 }
 
-/* What cannot be copied is linked, and so behaves as in the user's directory. */
-static enum policy
-place(struct planner *p, struct copy_entry *entry, enum policy parent)
+static void push_placed(struct planner *p,
+                        struct copy_entry made,
+                        enum copy_placement placement,
+                        bool is_packaged)
 {
-    if (parent == POLICY_PACKAGE && !S_ISLNK(entry->status.st_mode)) {
-        return POLICY_PACKAGE;
+    struct copy_entry *entry = push_entry(p, made);
+    entry->kind = placement == AS_LINK             ? COPY_LINK
+                  : placement == AS_HARD_LINK      ? COPY_HARD_LINK
+                  : S_ISDIR(entry->status.st_mode) ? COPY_DIRECTORY
+                                                   : COPY_FILE;
+    entry->may_change = placement != AS_LINK && !is_packaged;
+    if (is_packaged) {
+        take_original_status(p, entry);
     }
-    if (parent == POLICY_PACKAGE) {
-        keep_link(entry);
-    } else if (S_ISLNK(entry->status.st_mode)) {
-        resolve_link(p, entry);
-        parent = POLICY_PARTIAL;
+    if (placement == AS_DATASET) {
+        entry->dataset = mem_alloc(sizeof *entry->dataset);
+        p->plan->has_dataset = true;
     }
-    mode_t mode = entry->status.st_mode;
-    if ((!S_ISDIR(mode) && !S_ISREG(mode)) || access(entry->source, R_OK) != 0) {
-        return POLICY_LINK;
+    if (entry->kind == COPY_DIRECTORY) {
+        struct listing listing = { entry, placement, .is_packaged = is_packaged };
+        vec_push(&p->pending, listing);
     }
-    if (S_ISDIR(mode)) {
-        return directory_policy(p, entry, parent);
-    }
-    return copies_file(p, entry, parent) ? POLICY_COPY : POLICY_LINK;
 }
 
 static void
-add_entry(struct planner *p, const char *path, const char *source, enum policy parent)
+add_entry(struct planner *p, const char *path, const char *source, struct listing in)
 {
-    struct copy_entry entry = { .path = NULL };
-    if (!ignore_matches(NULL, path, true) /* .git, .winnow, __pycache__ */
-        && lstat(source, &entry.status) == 0) {
-        entry.path = mem_strdup(path);
-        entry.source = mem_strdup(source);
-        enum policy own = place(p, &entry, parent);
-        push_entry(p, entry, own);
+    struct copy_entry entry = { .parent = in.directory };
+    if (ignore_matches(NULL, path, true) /* .git, .winnow, __pycache__ */
+        || lstat(source, &entry.status) != 0) {
+        return;
     }
+    entry.path = mem_strdup(path);
+    entry.source = mem_strdup(source);
+    bool is_link = S_ISLNK(entry.status.st_mode);
+    if (is_link && in.is_packaged) {
+        keep_link(&entry);
+    } else if (is_link) {
+        resolve_link(p, &entry);
+        in.placement = AS_ENTRIES;
+    }
+    push_placed(p, entry,
+                !in.is_packaged ? place(p, &entry, &in)
+                : is_link       ? AS_LINK
+                                : AS_COPY,
+                in.is_packaged);
 }
 
 /* ---- all entries ---- */
+
+/* dataset_dir.c links it. */
+static bool
+is_data_file(const struct planner *p, const char *path, const struct listing *in)
+{
+    struct entry_facts facts = facts_of_path(p, path, in);
+    return place_entry(&facts, &p->purpose) == AS_HARD_LINK;
+}
 
 static enum err_code list_pending(struct planner *p, struct err *err)
 {
@@ -276,10 +298,14 @@ static enum err_code list_pending(struct planner *p, struct err *err)
         AUTO_DIR struct dir dir = dir_open(next.directory->source);
         while (dir_next(&dir)) {
             AUTO_FREE char *path = fsx_path_join(next.directory->path, dir.name);
-            AUTO_FREE char *source = fsx_path_join(next.directory->source, dir.name);
-            add_entry(p, path, source, next.policy);
+            if (next.placement != AS_DATASET || !S_ISREG(dir_type(&dir))
+                || !is_data_file(p, path, &next)) {
+                AUTO_FREE char *source =
+                    fsx_path_join(next.directory->source, dir.name);
+                add_entry(p, path, source, next);
+            }
         }
-        if (dir.error != 0 && (dir.error != ENOENT || next.policy == POLICY_PACKAGE)) {
+        if (dir.error != 0 && (dir.error != ENOENT || next.is_packaged)) {
             return err_set_errno(err, dir.error, "cannot read '%s'",
                                  next.directory->source);
         }
@@ -294,23 +320,27 @@ static void add_left_out(struct planner *p, const struct left_out_entry *entry)
     AUTO_FREE char *dir =
         mem_strndup(path, (size_t)(text_or(strrchr(path, '/'), path) - path));
     AUTO_FREE char *source = fsx_path_join(p->root, path);
-    const struct copy_entry *parent = copy_plan_find(p->plan, dir);
-    /* There may be thousands of large files, so they share one allowance. */
-    bool is_large_file = entry->kind == LEFT_OUT_LARGE && !fsx_is_dir(source);
-    if (parent != NULL && parent->kind == COPY_DIRECTORY
+    const struct listing in = { map_str_get(&p->plan->by_path, str_from(dir)),
+                                AS_ENTRIES,
+                                .is_surplus = entry->kind == LEFT_OUT_LARGE };
+    if (in.directory != NULL && in.directory->kind == COPY_DIRECTORY
         && copy_plan_find(p->plan, path) == NULL) {
-        add_entry(p, path, source, is_large_file ? POLICY_PARTIAL : POLICY_WEIGH);
+        add_entry(p, path, source, in);
     }
 }
 
-/* Programs find their root by `.git`; see ancestors.c. */
-static void add_repository_mark(struct planner *p)
+static void add_repository(struct planner *p)
 {
-    AUTO_FREE char *original = fsx_path_join(p->root, ".git");
-    if (fsx_exists(original)) {
-        struct copy_entry mark = { .path = mem_strdup(".git"),
-                                   .status = p->plan->entries.ptr[0]->status };
-        push_entry(p, mark, POLICY_PACKAGE);
+    const struct project *project = &p->source->spec->project;
+    AUTO_FREE char *git_dir = git_directory(p->root);
+    struct copy_entry entry = { .kind = COPY_REPOSITORY,
+                                .parent = p->plan->entries.ptr[0],
+                                .may_change = p->source->package == NULL };
+    if (!p->source->is_export && project->git == NULL && project->archive == NULL
+        && lstat(git_dir, &entry.status) == 0) {
+        entry.path = mem_strdup(".git");
+        entry.source = mem_take(&git_dir);
+        push_entry(p, entry);
     }
 }
 
@@ -325,11 +355,8 @@ static enum err_code list_entries(struct planner *p, struct err *err)
     top.path = mem_strdup("");
     top.source = mem_strdup(from);
     bool copies_all = source->spec->project.copying == PROJECT_COPYING_ON;
-    push_entry(p, top,
-               source->package != NULL ? POLICY_PACKAGE
-               : copies_all            ? POLICY_COPY
-                                       : POLICY_WEIGH);
-    add_repository_mark(p);
+    push_placed(p, top, copies_all ? AS_COPY : AS_ENTRIES, source->package != NULL);
+    add_repository(p);
     if (list_pending(p, err) != ERR_OK) {
         return err->code;
     }
@@ -340,10 +367,30 @@ static enum err_code list_entries(struct planner *p, struct err *err)
     return list_pending(p, err);
 }
 
+static struct copy_purpose purpose_of(const struct copy_source *source)
+{
+    const struct project *project = &source->spec->project;
+    bool is_direct = source->package == NULL && !source->is_export;
+    return (struct copy_purpose){
+        .is_frozen = project->freeze && !source->is_export,
+        .is_for_config = is_direct && !project->keeps_files && !project->freeze,
+        .copies_large = is_direct && project->needs_copy && project->workdir == NULL
+                        && !project->freeze,
+        .is_for_container =
+            is_direct && sweep_spec_env(source->spec)->kind == ENV_DOCKER,
+        .is_on_network =
+            source->destination != NULL && network_fs_of(source->destination) != NULL,
+    };
+}
+
 static enum err_code
 make_plan(struct copy_plan *plan, const struct copy_source *source, struct err *err)
 {
-    struct planner p = { .plan = plan, .source = source };
+    struct planner p = { .plan = plan,
+                         .source = source,
+                         .purpose = purpose_of(source) };
+    /* A new link changes a file's ctime, by which changes of `inputs` are detected. */
+    plan->has_hard_links = !source->is_export && source->spec->inputs.len == 0;
     if (fsx_real_path(source->directory, &p.root, NULL) != ERR_OK) {
         p.root = mem_strdup(source->directory);
     }
@@ -363,24 +410,56 @@ make_plan(struct copy_plan *plan, const struct copy_source *source, struct err *
 
 /* ---- changes of the user's directory ---- */
 
-static bool is_current(const struct copy_plan *plan)
+static bool is_same_source(const struct copy_entry *entry, const struct stat *now)
 {
-    bool current = plan->entries.len > 0;
-    for (size_t i = 0; current && i < plan->entries.len; i++) {
-        const struct copy_entry *entry = plan->entries.ptr[i];
-        struct stat now;
-        current =
-            !entry->may_change
-            || (lstat(entry->source, &now) == 0 && stat_is_same(&now, &entry->status));
-    }
-    return current;
+    return entry->kind == COPY_HARD_LINK ? now->st_ino == entry->status.st_ino
+                                         : stat_is_same(now, &entry->status);
 }
 
-static void inherit_stamp(struct copy_entry *entry, const struct copy_entry *old)
+/* An edited file or a new commit needs no new plan, which would list all data again. */
+static bool refresh_entry(struct copy_entry *entry)
 {
-    if (old != NULL && old->kind == entry->kind && entry->kind != COPY_DIRECTORY
-        && strcmp(old->source, entry->source) == 0
-        && stat_is_same(&old->status, &entry->status)) {
+    struct stat now;
+    if (lstat(entry->source, &now) != 0) {
+        return false;
+    }
+    if (is_same_source(entry, &now)) {
+        return true;
+    }
+    bool keeps_place = entry->kind == COPY_REPOSITORY
+                       || (entry->kind == COPY_FILE && S_ISREG(now.st_mode)
+                           && now.st_size <= SOURCE_BYTES_MAX);
+    if (keeps_place) {
+        entry->status = now;
+        entry->stamp = (struct stamp){ 0 };
+    }
+    return keeps_place;
+}
+
+static bool refresh_plan(const struct copy_plan *plan)
+{
+    bool is_current = plan->entries.len > 0 && !plan->is_outdated;
+    for (size_t i = 0; is_current && i < plan->entries.len; i++) {
+        is_current =
+            !plan->entries.ptr[i]->may_change || refresh_entry(plan->entries.ptr[i]);
+    }
+    return is_current;
+}
+
+/* Directories are made again, because they may have other entries now. */
+static void inherit_state(struct copy_entry *entry, struct copy_entry *old)
+{
+    if (old == NULL || old->kind != entry->kind || old->is_replaced
+        || strcmp(old->source, entry->source) != 0
+        || !is_same_source(old, &entry->status)) {
+        return;
+    }
+    if (entry->dataset != NULL && old->dataset != NULL
+        && entry->children == old->children) {
+        dataset_dir_destroy(entry->dataset);
+        entry->dataset = mem_take(&old->dataset);
+        entry->stamp = old->stamp;
+    } else if (entry->kind != COPY_DIRECTORY && entry->kind != COPY_REPOSITORY) {
         entry->stamp = old->stamp;
     }
 }
@@ -389,7 +468,7 @@ enum err_code copy_plan_update(struct copy_plan *plan,
                                const struct copy_source *source,
                                struct err *err)
 {
-    if (is_current(plan)) {
+    if (refresh_plan(plan)) {
         return ERR_OK;
     }
     CLEANUP(copy_plan_fini) struct copy_plan old = *plan;
@@ -400,7 +479,7 @@ enum err_code copy_plan_update(struct copy_plan *plan,
     }
     for (size_t i = 0; i < plan->entries.len; i++) {
         struct copy_entry *entry = plan->entries.ptr[i];
-        inherit_stamp(entry, copy_plan_find(&old, entry->path));
+        inherit_state(entry, map_str_get(&old.by_path, str_from(entry->path)));
     }
     return ERR_OK;
 }
@@ -412,6 +491,7 @@ const struct copy_entry *copy_plan_find(const struct copy_plan *plan, const char
 
 static void entry_destroy(struct copy_entry *entry)
 {
+    dataset_dir_destroy(entry->dataset);
     mem_free(entry->path);
     mem_free(entry->source);
     mem_free(entry);

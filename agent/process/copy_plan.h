@@ -13,27 +13,45 @@ struct copy_source {
     const char *directory;           /* the user's */
     const struct left_out *left_out; /* what the package takes from there */
     const char *growing[2]; /* directories that winnow fills, which are never copied */
+    const char
+        *destination; /* a directory on the copy's file system; NULL: a local disk */
+    bool is_export; /* no library protects the user's files there, so links are symbolic
+                     */
 };
 
 enum copy_kind {
     COPY_DIRECTORY,
     COPY_FILE,
-    COPY_LINK
+    COPY_LINK,
+    COPY_HARD_LINK,
+    COPY_REPOSITORY
 };
 
 struct copy_entry {
     enum copy_kind kind;
-    char *path;         /* below the copy; "" is its top */
-    char *source;       /* for a link, its target */
-    struct stat status; /* of the source */
-    bool may_change;    /* it is copied from the user's directory */
-    struct stamp stamp; /* in the copy; zeroed: not made yet */
+    char *path;                  /* below the copy; "" is its top */
+    char *source;                /* for a link, its target */
+    struct stat status;          /* of the source */
+    bool may_change;             /* it is copied from the user's directory */
+    struct stamp stamp;          /* in the copy; zeroed: not made yet */
+    struct copy_entry *parent;   /* NULL for the top */
+    uint64_t children;           /* a digest of their paths */
+    bool is_replaced;            /* by work_copy_replace */
+    bool needs_stamp;            /* while the copy is made */
+    bool is_searched;            /* for the files that an attempt wrote */
+    struct dataset_dir *dataset; /* its files have no entries; owned; NULL: they do */
 };
 
 /* Starts zeroed. */
 struct copy_plan {
     VEC(struct copy_entry *) entries; /* parents first */
     struct map_str by_path;
+    const char
+        *too_large; /* a directory that is a link only because of its size, or NULL */
+
+    bool has_hard_links; /* otherwise symbolic ones replace them */
+    bool has_dataset;
+    bool is_outdated; /* set it if the source is another one */
 };
 
 /* Lists the entries again if the user's directory has changed. Files and links that are
@@ -44,5 +62,39 @@ enum err_code copy_plan_update(struct copy_plan *plan,
 /* NULL: none. */
 const struct copy_entry *copy_plan_find(const struct copy_plan *plan, const char *path);
 void copy_plan_fini(struct copy_plan *plan);
+
+/* ---- dataset_dir.c: one directory of links to data files. Checking each file after
+ * each attempt would take seconds, so it is listed only if its own times have changed.
+ */
+
+struct dataset_dir {
+    VEC(uint64_t) links; /* sorted digests of their names and inodes */
+    /* If is_listed, since the last attempt: */
+    VEC(char *) added; /* names */
+    bool is_listed, is_complete;
+};
+
+/* `dir` is the entry's place in the copy. */
+void dataset_dir_list(const struct copy_plan *plan,
+                      const struct copy_entry *entry,
+                      const char *dir);
+/* Removes what was added, and makes the missing links. */
+enum err_code dataset_dir_restore(const struct copy_plan *plan,
+                                  const struct copy_entry *entry,
+                                  const char *dir,
+                                  struct err *err) MUST_USE;
+void dataset_dir_destroy(struct dataset_dir *dataset);
+/* A hard link if possible, or else a symbolic one with the file's times. */
+enum err_code link_file(const struct copy_plan *plan,
+                        const char *from,
+                        int at,
+                        const char *to,
+                        struct err *err) MUST_USE;
+
+/* In work_copy.c: a copy for the user at `dir`, whose links are all symbolic. */
+enum err_code work_copy_export(const struct copy_source *source,
+                               const char *dir,
+                               struct copy_plan *plan_out,
+                               struct err *err) MUST_USE;
 
 #endif

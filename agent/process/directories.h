@@ -51,6 +51,11 @@ struct stamp {
 /* Paths are taken as openat(2) does, links are not followed. False: it cannot be
  * stamped. */
 bool stamp_take(int at, const char *path, struct stamp *stamp_out) MUST_USE;
+/* The same with the modification time of its original. */
+bool stamp_take_dated(int at,
+                      const char *path,
+                      struct timespec modified,
+                      struct stamp *stamp_out) MUST_USE;
 /* Nothing was done to it. A stamp that was never taken does not hold. */
 bool stamp_holds(int at, const char *path, const struct stamp *stamp) MUST_USE;
 /* Whether both describe the same version of a file. */
@@ -70,6 +75,7 @@ struct ancestors {
     char *end;                   /* the place of the copy */
     VEC(struct ancestor) levels; /* from the parent of `end` up to `top` */
     bool has_links;
+    const char *git_head; /* for a repository among them; borrowed for ancestors_make */
 };
 
 /* `original` is the real path of the project; NULL: there is nothing to link to. */
@@ -106,6 +112,10 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
                                        const char *original,
                                        const char *parent,
                                        struct err *err) MUST_USE;
+/* A further reference if they are copies of that directory, or else NULL. Sweeps that
+ * share copies link its datasets only once. NULL allowed. */
+struct work_copies *work_copies_share(struct work_copies *copies,
+                                      const char *original) MUST_USE;
 /* If `dir` passes its group on to new files, so do the copies. */
 void work_copies_inherit_group(const struct work_copies *copies, const char *dir);
 /* Removes the copies that have been idle for a while. NULL allowed. */
@@ -114,8 +124,10 @@ void work_copies_trim(struct work_copies *copies);
  * release them. NULL allowed. */
 void work_copies_close(struct work_copies *copies);
 
-/* A copy for an attempt, which may have to be made first. */
-struct work_copy *work_copy_take(struct work_copies *copies) MUST_USE;
+/* A copy for an attempt, which may have to be made first. Attempts with the same
+ * `source_id` pass the same source to work_copy_make. */
+struct work_copy *work_copy_take(struct work_copies *copies,
+                                 uint64_t source_id) MUST_USE;
 /* Absolute; there once the copy is made. */
 const char *work_copy_dir(const struct work_copy *copy);
 /* The real path of the user's directory; NULL if it is not here, or `copy` is NULL. */
@@ -136,9 +148,12 @@ enum err_code work_copy_replace(struct work_copy *copy,
 bool work_copy_is_plainly_unchanged(struct work_copy *copy);
 /* After the attempt: whether it changed nothing. Any thread. */
 bool work_copy_is_unchanged(struct work_copy *copy);
-/* Whether the copy had this relative path before the attempt, and it is still the same.
- * Any thread. */
-bool work_copy_has_original(const struct work_copy *copy, const char *path);
+/* After the attempt: the relative paths of the files and links that it added or
+ * changed, without caches and environments. Valid until the copy is released. Any
+ * thread. */
+char *const *work_copy_written(struct work_copy *copy, size_t *len_out);
+/* See copy_plan.too_large. */
+const char *work_copy_too_large(const struct work_copy *copy);
 /* Nothing of the attempt runs any more. With `needs_space`, the copy is not kept. */
 void work_copy_release(struct work_copy *copy, bool needs_space);
 

@@ -3,22 +3,37 @@
 #include "agent/process/directories.h"
 
 #include <fcntl.h>
+#include <stdlib.h>
 
 /* More than the tick of the roughest clock. */
 #define DATED_BACK_S 10
+#define TICK_S_MAX   2
 
 static bool is_same_time(struct timespec a, struct timespec b)
 {
     return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
 }
 
-bool stamp_take(int at, const char *path, struct stamp *stamp_out)
+bool stamp_take_dated(int at,
+                      const char *path,
+                      struct timespec modified,
+                      struct stamp *stamp_out)
 {
-    struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, { 0 } };
-    IGNORE_ERR(clock_gettime(CLOCK_REALTIME, &times[1]), "the clock is there");
-    times[1].tv_sec -= DATED_BACK_S;
+    /* A clock without fractions may give the next write the same time. */
+    if (modified.tv_nsec == 0 && llabs(time(NULL) - modified.tv_sec) <= TICK_S_MAX) {
+        modified.tv_sec -= TICK_S_MAX;
+    }
+    const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, modified };
     return utimensat(at, path, times, AT_SYMLINK_NOFOLLOW) == 0
            && fstatat(at, path, &stamp_out->was, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+bool stamp_take(int at, const char *path, struct stamp *stamp_out)
+{
+    struct timespec modified = { 0 };
+    IGNORE_ERR(clock_gettime(CLOCK_REALTIME, &modified), "the clock is there");
+    modified.tv_sec -= DATED_BACK_S;
+    return stamp_take_dated(at, path, modified, stamp_out);
 }
 
 bool stat_is_same(const struct stat *a, const struct stat *b)

@@ -16,6 +16,7 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/remove_later.h"
+#include "base/sys/walk.h"
 
 /* With more, the loop does not wait for the answers of the file system. */
 #define ENTRIES_AT_ONCE_MAX 64
@@ -32,16 +33,19 @@ struct work_copy {
     bool is_made;    /* … and is ready for its attempt */
     bool is_checked; /* since its attempt ended, with this result: */
     bool is_unchanged;
+    VEC(char *) written; /* if has_written */
+    bool has_written;
+    uint64_t source_id;
     struct mono made_at, kept_at;
 };
 
 struct work_copies {
     struct uv_loop_s *loop;
-    char *original; /* real path; NULL: not on this machine */
-    char *dir;      /* of all copies */
-    uint64_t last;  /* number of the newest */
-    size_t taken;   /* by attempts */
-    bool is_closed;
+    char *original;               /* real path; NULL: not on this machine */
+    char *dir;                    /* of all copies */
+    uint64_t last;                /* number of the newest */
+    size_t taken;                 /* by attempts */
+    size_t users;                 /* 0: it is closed */
     VEC(struct work_copy *) kept; /* the oldest first */
 };
 
@@ -56,6 +60,11 @@ static char *full_path(const struct work_copy *copy, const char *path)
 static bool is_intact(const struct work_copy *copy, const struct copy_entry *entry)
 {
     AUTO_FREE char *path = full_path(copy, entry->path);
+    struct stat now;
+    if (entry->kind == COPY_HARD_LINK) { /* each further link changes its ctime */
+        return lstat(path, &now) == 0 && now.st_ino == entry->stamp.was.st_ino
+               && now.st_mode == entry->stamp.was.st_mode;
+    }
     return stamp_holds(AT_FDCWD, path, &entry->stamp);
 }
 
@@ -77,21 +86,92 @@ bool work_copy_is_plainly_unchanged(struct work_copy *copy)
            && work_copy_is_unchanged(copy);
 }
 
-bool work_copy_has_original(const struct work_copy *copy, const char *path)
+/* Takes the relative path of a new or changed entry. A hidden file in a subdirectory
+ * may be part of a model, as `.metadata` is in PyTorch's distributed checkpoints. */
+static void add_written(struct work_copy *copy, char *owned_path)
 {
-    const struct copy_entry *entry = copy_plan_find(&copy->plan, path);
-    return entry != NULL && is_intact(copy, entry);
+    AUTO_FREE char *relative = owned_path;
+    AUTO_FREE char *path = full_path(copy, relative);
+    struct stat status;
+    if (lstat(path, &status) != 0 || relative[0] == '.') {
+        return;
+    }
+    if (!S_ISDIR(status.st_mode)) {
+        vec_push(&copy->written, mem_take(&relative));
+    } else if (!entry_is_incidental(path, true)) {
+        AUTO_WALK struct walk walk = walk_open(path);
+        while (walk_next(&walk)) {
+            if (!S_ISDIR(walk.status.st_mode)) {
+                vec_push(&copy->written, fsx_path_join(relative, walk.relative));
+            } else if (entry_is_incidental(walk.path, true)) {
+                walk_prune(&walk);
+            }
+        }
+    }
 }
 
-static void stamp_changed(struct work_copy *copy)
+static void
+add_new_entries(struct work_copy *copy, const struct copy_entry *entry, const char *dir)
 {
-    for (size_t i = 0; i < copy->plan.entries.len; i++) {
-        struct copy_entry *entry = copy->plan.entries.ptr[i];
-        AUTO_FREE char *path = full_path(copy, entry->path);
-        IGNORE_ERR(!is_intact(copy, entry)
-                       && !stamp_take(AT_FDCWD, path, &entry->stamp),
-                   "then it counts as changed");
+    if (entry->dataset != NULL) {
+        dataset_dir_list(&copy->plan, entry, dir);
+        for (size_t i = 0; i < entry->dataset->added.len; i++) {
+            add_written(copy, fsx_path_join(entry->path, entry->dataset->added.ptr[i]));
+        }
+        return;
     }
+    AUTO_DIR struct dir names = dir_open(dir);
+    while (dir_next(&names)) {
+        AUTO_FREE char *path = fsx_path_join(entry->path, names.name);
+        if (copy_plan_find(&copy->plan, path) == NULL) {
+            add_written(copy, mem_take(&path));
+        }
+    }
+}
+
+static bool is_in_cache(const struct work_copy *copy, const struct copy_entry *entry)
+{
+    bool found = false;
+    for (; entry->parent != NULL && !found; entry = entry->parent) {
+        AUTO_FREE char *path = full_path(copy, entry->path);
+        found = entry->kind == COPY_DIRECTORY && entry_is_incidental(path, true);
+    }
+    return found;
+}
+
+char *const *work_copy_written(struct work_copy *copy, size_t *len_out)
+{
+    for (size_t i = 0; !copy->has_written && i < copy->plan.entries.len; i++) {
+        struct copy_entry *entry = copy->plan.entries.ptr[i];
+        entry->is_searched = entry->parent == NULL || entry->parent->is_searched;
+        if (!entry->is_searched || is_intact(copy, entry)) {
+            continue;
+        }
+        AUTO_FREE char *path = full_path(copy, entry->path);
+        struct stat now;
+        bool counts = !is_in_cache(copy, entry);
+        /* Nothing is searched through a link that has replaced a directory. */
+        entry->is_searched = counts && entry->kind == COPY_DIRECTORY
+                             && lstat(path, &now) == 0 && S_ISDIR(now.st_mode);
+        if (entry->is_searched) {
+            add_new_entries(copy, entry, path);
+        } else if (counts) {
+            add_written(copy, mem_strdup(entry->path));
+        }
+    }
+    copy->has_written = true;
+    *len_out = copy->written.len;
+    return copy->written.ptr;
+}
+
+static void stamp_entry(const struct work_copy *copy, struct copy_entry *entry)
+{
+    AUTO_FREE char *path = full_path(copy, entry->path);
+    IGNORE_ERR(
+        entry->kind == COPY_HARD_LINK
+            ? lstat(path, &entry->stamp.was) != 0
+            : !stamp_take_dated(AT_FDCWD, path, entry->status.st_mtim, &entry->stamp),
+        "then it counts as changed");
 }
 
 enum err_code work_copy_replace(struct work_copy *copy,
@@ -109,7 +189,14 @@ enum err_code work_copy_replace(struct work_copy *copy,
         return err_set(err, ERR_STATE, "cannot replace '%s': trials share it", real);
     }
     enum err_code code = overlay_write(real, bytes, err);
-    stamp_changed(copy);
+    struct copy_entry *entry =
+        map_str_get(&copy->plan.by_path, str_from(real + strlen(root) + 1));
+    if (entry != NULL) {
+        entry->is_replaced = true;
+        IGNORE_ERR(!stamp_take(AT_FDCWD, real, &entry->stamp),
+                   "then it counts as changed");
+        stamp_entry(copy, entry->parent);
+    }
     return code;
 }
 
@@ -144,6 +231,9 @@ static enum err_code make_directory(const struct work_copy *copy,
     if (directory_restore(dir, entry->status.st_mode, err) != ERR_OK) {
         return err->code;
     }
+    if (entry->dataset != NULL) {
+        return dataset_dir_restore(&copy->plan, entry, dir, err);
+    }
     AUTO_DIR struct dir entries = dir_open(dir);
     while (dir_next(&entries)) {
         AUTO_FREE char *name = fsx_path_join(entry->path, entries.name);
@@ -171,6 +261,7 @@ static enum err_code remove_outdated(const char *path, struct err *err)
 }
 
 static enum err_code make_entry(const struct work_copy *copy,
+                                const struct copy_source *source,
                                 const struct copy_entry *entry,
                                 struct err *err)
 {
@@ -181,6 +272,13 @@ static enum err_code make_entry(const struct work_copy *copy,
     if (copy->is_used && remove_outdated(path, err) != ERR_OK) {
         return err->code;
     }
+    if (entry->kind == COPY_REPOSITORY) {
+        git_stand_in_make(path, source->directory, copy->ancestors.git_head);
+        return ERR_OK;
+    }
+    if (entry->kind == COPY_HARD_LINK) {
+        return link_file(&copy->plan, entry->source, AT_FDCWD, path, err);
+    }
     if (entry->kind == COPY_LINK) {
         return symlink(entry->source, path) == 0
                    ? ERR_OK
@@ -189,35 +287,48 @@ static enum err_code make_entry(const struct work_copy *copy,
     struct err why = { 0 };
     bool is_done = fsx_copy_file(entry->source, path, &why) == ERR_OK
                    || (entry->may_change && !fsx_exists(entry->source));
+    struct stat made;
+    if (lstat(path, &made) == 0 && made.st_mode != entry->status.st_mode) {
+        IGNORE_ERR(chmod(path, entry->status.st_mode & 0777),
+                   "some mounts have no modes");
+    }
     return is_done ? ERR_OK : err_set(err, why.code, "%s", why.msg);
 }
 
 /* Parents come first, so nothing is removed or written through a link that an attempt
  * has put in place of a directory. */
-static enum err_code make_entries(struct work_copy *copy, struct err *err)
+static enum err_code
+make_entries(struct work_copy *copy, const struct copy_source *source, struct err *err)
 {
+    copy->ancestors.git_head =
+        source->left_out != NULL ? source->left_out->git_head : NULL;
     enum err_code code = ancestors_make(&copy->ancestors, err);
-    bool has_changed = false;
     for (size_t i = 0; code == ERR_OK && i < copy->plan.entries.len; i++) {
-        const struct copy_entry *entry = copy->plan.entries.ptr[i];
-        if (!copy->is_used || !is_intact(copy, entry)) {
-            code = make_entry(copy, entry, err);
-            has_changed = true;
+        struct copy_entry *entry = copy->plan.entries.ptr[i];
+        entry->needs_stamp = !copy->is_used || !is_intact(copy, entry);
+        if (entry->needs_stamp) {
+            code = make_entry(copy, source, entry, err);
+        }
+        if (entry->needs_stamp && entry->parent != NULL
+            && !entry->parent->needs_stamp) {
+            entry->parent->needs_stamp = !is_intact(copy, entry->parent);
         }
     }
-    if (code != ERR_OK) {
-        return code;
+    for (size_t i = 0; code == ERR_OK && i < copy->plan.entries.len; i++) {
+        if (copy->plan.entries.ptr[i]->needs_stamp) {
+            stamp_entry(copy, copy->plan.entries.ptr[i]);
+        }
     }
-    if (has_changed) {
-        stamp_changed(copy);
+    if (code == ERR_OK) {
+        ancestors_stamp(&copy->ancestors);
     }
-    ancestors_stamp(&copy->ancestors);
-    return ERR_OK;
+    return code;
 }
 
 /* An attempt may leave files that cannot be removed, such as those of a container's
  * root. */
-static enum err_code start_again(struct work_copy *copy, struct err *err)
+static enum err_code
+start_again(struct work_copy *copy, const struct copy_source *source, struct err *err)
 {
     AUTO_FREE char *aside = mem_printf("%s.XXXXXX", copy->ancestors.top);
     if (mkdtemp(aside) == NULL || rename(copy->ancestors.top, aside) != 0) {
@@ -226,7 +337,10 @@ static enum err_code start_again(struct work_copy *copy, struct err *err)
     IGNORE_ERR(fsx_remove_tree(aside, NULL), "it is out of the way");
     *err = (struct err){ 0 };
     copy->is_used = false;
-    return make_entries(copy, err);
+    copy_plan_fini(&copy->plan);
+    return copy_plan_update(&copy->plan, source, err) == ERR_OK
+               ? make_entries(copy, source, err)
+               : err->code;
 }
 
 enum err_code work_copy_make(struct work_copy *copy,
@@ -234,30 +348,63 @@ enum err_code work_copy_make(struct work_copy *copy,
                              struct err *err)
 {
     enum err_code code = copy_plan_update(&copy->plan, source, err);
-    if (code == ERR_OK && (code = make_entries(copy, err)) != ERR_OK && copy->is_used) {
-        code = start_again(copy, err);
+    if (code == ERR_OK && (code = make_entries(copy, source, err)) != ERR_OK
+        && copy->is_used) {
+        code = start_again(copy, source, err);
     }
     copy->is_made = copy->is_used = code == ERR_OK;
     copy->made_at = clock_mono();
     return code;
 }
 
+enum err_code work_copy_export(const struct copy_source *source,
+                               const char *dir,
+                               struct copy_plan *plan_out,
+                               struct err *err)
+{
+    struct copy_source exported = *source;
+    struct work_copy copy = { .dir = dir };
+    struct stat status;
+    exported.is_export = true;
+    enum err_code code = lstat(dir, &status) == 0
+                             ? err_set(err, ERR_EXISTS, "'%s' already exists", dir)
+                             : work_copy_make(&copy, &exported, err);
+    *plan_out = copy.plan;
+    return code;
+}
+
 /* ---- taking and releasing ---- */
 
-struct work_copy *work_copy_take(struct work_copies *copies)
+/* Prefers one that was made from the same source. */
+static struct work_copy *take_kept(struct work_copies *copies, uint64_t source_id)
+{
+    size_t at = copies->kept.len - 1;
+    while (at > 0 && copies->kept.ptr[at]->source_id != source_id) {
+        at--;
+    }
+    struct work_copy *kept = copies->kept.ptr[at];
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_remove_at(&copies->kept, at);
+    kept->plan.is_outdated |= kept->source_id != source_id;
+    kept->source_id = source_id;
+    /* Later, the user may have edited the project, or a cleaner been at work. */
+    kept->is_made = !kept->plan.is_outdated
+                    && mono_diff_ms(clock_mono(), kept->made_at) < SCRATCH_TRUST_MS
+                    && work_copy_is_plainly_unchanged(kept) && fsx_is_dir(kept->dir);
+    kept->is_checked = kept->has_written = false;
+    vec_destroy_all(&kept->written, mem_free);
+    return kept;
+}
+
+struct work_copy *work_copy_take(struct work_copies *copies, uint64_t source_id)
 {
     copies->taken++;
     if (copies->kept.len > 0) {
-        struct work_copy *kept = vec_pop(&copies->kept);
-        /* Later, the user may have edited the project, or a cleaner been at work. */
-        kept->is_made = mono_diff_ms(clock_mono(), kept->made_at) < SCRATCH_TRUST_MS
-                        && work_copy_is_plainly_unchanged(kept)
-                        && fsx_is_dir(kept->dir);
-        kept->is_checked = false;
-        return kept;
+        return take_kept(copies, source_id);
     }
     struct work_copy *copy = mem_alloc(sizeof *copy);
     copy->copies = copies;
+    copy->source_id = source_id;
     AUTO_FREE char *top =
         mem_printf("%s/%llu", copies->dir, (unsigned long long)++copies->last);
     ancestors_init(&copy->ancestors, top, copies->original);
@@ -280,6 +427,11 @@ const struct ancestors *work_copy_ancestors(const struct work_copy *copy)
     return &copy->ancestors;
 }
 
+const char *work_copy_too_large(const struct work_copy *copy)
+{
+    return copy->plan.too_large;
+}
+
 bool work_copy_is_made(const struct work_copy *copy)
 {
     return copy->is_made;
@@ -289,6 +441,7 @@ static void work_copy_free(struct work_copy *copy)
 {
     copy_plan_fini(&copy->plan);
     ancestors_fini(&copy->ancestors);
+    vec_destroy_all(&copy->written, mem_free);
     mem_free(copy);
 }
 
@@ -310,14 +463,14 @@ static void copies_free(struct work_copies *copies)
 void work_copy_release(struct work_copy *copy, bool needs_space)
 {
     struct work_copies *copies = copy->copies;
-    if (copies->is_closed || (copy->is_used && !needs_space)) {
+    if (copies->users == 0 || (copy->is_used && !needs_space)) {
         copy->kept_at = clock_mono();
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&copies->kept, copy);
     } else {
         work_copy_remove(copy);
     }
-    if (--copies->taken == 0 && copies->is_closed) {
+    if (--copies->taken == 0 && copies->users == 0) {
         copies_free(copies);
     }
 }
@@ -325,6 +478,7 @@ void work_copy_release(struct work_copy *copy, bool needs_space)
 void work_copies_trim(struct work_copies *copies)
 {
     while (copies != NULL && copies->kept.len > 0
+           && !copies->kept.ptr[0]->plan.has_dataset
            && mono_diff_ms(clock_mono(), copies->kept.ptr[0]->kept_at) > IDLE_MS_MAX) {
         work_copy_remove(copies->kept.ptr[0]);
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
@@ -346,11 +500,24 @@ struct work_copies *work_copies_create(struct uv_loop_s *loop,
     }
     struct work_copies *copies = mem_alloc(sizeof *copies);
     copies->loop = loop;
+    copies->users = 1;
     copies->dir = mem_take(&dir);
     if (original != NULL && fsx_real_path(original, &copies->original, NULL) == ERR_OK
         && strcmp(copies->original, "/") == 0) {
         mem_free(mem_take(&copies->original));
     }
+    return copies;
+}
+
+struct work_copies *work_copies_share(struct work_copies *copies, const char *original)
+{
+    AUTO_FREE char *real = NULL;
+    if (copies == NULL || copies->original == NULL
+        || fsx_real_path(original, &real, NULL) != ERR_OK
+        || strcmp(real, copies->original) != 0) {
+        return NULL;
+    }
+    copies->users++;
     return copies;
 }
 
@@ -369,8 +536,7 @@ void work_copies_close(struct work_copies *copies)
     if (copies == NULL) {
         return;
     }
-    copies->is_closed = true;
-    if (copies->taken == 0) {
+    if (--copies->users == 0 && copies->taken == 0) {
         copies_free(copies);
     }
 }

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* dir.c – iterates over the entries of a directory. */
+#define _DEFAULT_SOURCE /* for d_type */
 #include "base/sys/dir.h"
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct dir dir_open(const char *path)
@@ -37,11 +39,24 @@ bool dir_next(struct dir *dir)
             return false;
         }
         dir->name = entry->d_name;
+        dir->inode = entry->d_ino;
+        dir->listed_type = entry->d_type;
         if (strcmp(dir->name, ".") != 0 && strcmp(dir->name, "..") != 0) {
             return true;
         }
     }
     return false;
+}
+
+unsigned dir_type(const struct dir *dir)
+{
+    struct stat status;
+    if (dir->listed_type != DT_UNKNOWN) {
+        return (unsigned)DTTOIF(dir->listed_type);
+    }
+    return fstatat(dir->fd, dir->name, &status, AT_SYMLINK_NOFOLLOW) == 0
+               ? status.st_mode & S_IFMT
+               : 0;
 }
 
 void dir_close(struct dir *dir)

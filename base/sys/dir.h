@@ -15,10 +15,12 @@
 #include "base/compiler.h"
 
 struct dir {
-    void *stream;     /* NULL: not open */
-    int fd;           /* of an open stream, for openat and the like; borrowed */
-    const char *name; /* of the current entry; valid until the next call */
-    int error;        /* errno of a failed open or read; 0: none */
+    void *stream;             /* NULL: not open */
+    int fd;                   /* of an open stream, for openat and the like; borrowed */
+    const char *name;         /* of the current entry; valid until the next call */
+    unsigned long long inode; /* of the current entry */
+    unsigned char listed_type; /* see dir_type */
+    int error;                 /* errno of a failed open or read; 0: none */
 };
 
 struct dir dir_open(const char *path) MUST_USE;
@@ -26,6 +28,8 @@ struct dir dir_open(const char *path) MUST_USE;
 struct dir dir_from_fd(int fd) MUST_USE;
 /* Moves to the next entry, skipping "." and "..". False at the end or on an error. */
 bool dir_next(struct dir *dir);
+/* The current entry's S_IFMT bits, mostly without a system call; 0: it is gone. */
+unsigned dir_type(const struct dir *dir);
 /* Accepts a zeroed or closed one. */
 void dir_close(struct dir *dir);
 #define AUTO_DIR CLEANUP(dir_close)

@@ -45,7 +45,8 @@ static const char *const added_tags[] = {
     "tags.winnow.project.changed",    "tags.winnow.step.uncached",
     "tags.winnow.project.changed_at", "tags." TAG_FILES_REPEATED,
     "tags." TAG_FILES_REUSABLE,       "tags." TAG_FILES_STAGED,
-    "tags." TAG_FILES_TRIMMED
+    "tags." TAG_FILES_TRIMMED,        "tags." TAG_FILES_REPLACED,
+    "tags." TAG_FILES_LINKED
 };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs

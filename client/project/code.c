@@ -168,18 +168,26 @@ struct package_filter code_filter(const struct spec_file *file,
         without = list_left_out(file, spec, root);
     }
     struct env_texts unshared = list_unshared(spec);
-    return (struct package_filter){ .sharing = sharing_of(file, spec),
-                                    .workdir = spec->project.workdir,
-                                    .unshared = unshared.items,
-                                    .unshared_len = unshared.len,
-                                    .only = only.items,
-                                    .only_len = only.len,
-                                    .without = without.items,
-                                    .without_len = without.len };
+    return (struct package_filter){
+        .sharing = sharing_of(file, spec),
+        .is_frozen = spec->project.freeze,
+        .program = spec->project.freeze && spec->command != NULL
+                       ? project_path_from_top(spec->project.workdir,
+                                               command_word(spec->command, 0))
+                       : NULL,
+        .workdir = spec->project.workdir,
+        .unshared = unshared.items,
+        .unshared_len = unshared.len,
+        .only = only.items,
+        .only_len = only.len,
+        .without = without.items,
+        .without_len = without.len
+    };
 }
 
 void code_filter_fini(struct package_filter *filter)
 {
+    mem_free(filter->program);
     env_texts_fini(&(struct env_texts){ filter->only, filter->only_len });
     env_texts_fini(&(struct env_texts){ filter->without, filter->without_len });
     env_texts_fini(&(struct env_texts){ filter->unshared, filter->unshared_len });

@@ -377,7 +377,8 @@ struct sweep {
     uint32_t retried_open;              /* trials that are `retried` */
     uint32_t retried_queued;            /* … and queued */
     uint32_t ended_since, failed_since; /* trials that ended since it was resumed */
-    int64_t code_changed_ms;            /* TAG_PROJECT_CHANGED_AT; 0: never */
+    int64_t created_ms;
+    int64_t code_changed_ms;             /* TAG_PROJECT_CHANGED_AT; 0: never */
     const struct agent *succeeded_at[2]; /* the last two agents where it did */
     VEC(struct unprepared) unprepared;   /* agents that rest from it */
     struct trial *best;                  /* of those that rank; NULL: none */

@@ -24,4 +24,55 @@ enum file_role file_role_of(const char *path, bool is_executable);
 /* Whether a directory of that name holds a tool's records or caches, and so no code. */
 bool directory_is_tool_output(const char *name);
 
+/* ---- placement.c: how a working copy gets an entry of the user's directory. */
+
+/* Enough for the outputs of earlier runs. */
+#define OUTPUT_ENTRIES_MAX 20000
+/* Linking so many files takes a slot a few seconds on a local disk. */
+#define DATASET_ENTRIES_MAX 250000
+
+enum copy_placement {
+    AS_COPY,    /* with everything in it */
+    AS_ENTRIES, /* a real directory, whose entries are each copied if they are small */
+    AS_MIRROR,  /* real directories, with links to large files */
+    AS_DATASET, /* real directories, with hard links to all files */
+    AS_HARD_LINK, /* on another file system, it becomes a symbolic link */
+    AS_LINK       /* symbolic, so trials share what they write there */
+};
+
+enum entry_size {
+
+    SIZE_SMALL, /* it is quickly copied */
+    SIZE_LARGE, /* a file, or a directory with few entries */
+    SIZE_MANY,  /* up to OUTPUT_ENTRIES_MAX entries, or they have not been counted */
+    SIZE_DATASET,
+    SIZE_HUGE /* above DATASET_ENTRIES_MAX */
+};
+
+struct entry_facts {
+    enum copy_placement parent;
+    enum entry_size size;
+    bool is_directory;
+    bool is_unique;      /* a home or its database, a socket, or unreadable */
+    bool is_environment; /* of Python */
+    bool is_growing;     /* winnow fills it, or a directory in it */
+    bool is_database, is_tool_output;
+    bool leads_to_code; /* to `project.workdir` or a script of the command */
+    bool is_written;    /* it leads to a path in `project.writes` */
+    bool is_ignored;    /* a directory in .winnowignore */
+    bool is_nested;     /* in a directory that a program may list as a whole */
+    bool is_surplus;    /* the package's allowance for small data was used up */
+};
+
+struct copy_purpose {
+    bool is_frozen;
+    bool is_for_config;    /* only: the sweep neither keeps files nor runs a package */
+    bool copies_large;     /* unless they are ignored */
+    bool is_for_container; /* which cannot follow links */
+    bool is_on_network;    /* where each link costs a request */
+};
+
+enum copy_placement place_entry(const struct entry_facts *entry,
+                                const struct copy_purpose *purpose);
+
 #endif

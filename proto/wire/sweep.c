@@ -45,6 +45,7 @@ wire_read_kept(const Winnow__Kept *from, struct msg_kept *out, struct err *err)
     X(TEXT, project)                                                                   \
     X(IF_SET, project_bytes)                                                           \
     X(IF_SET, hashes_files)                                                            \
+    X(IF_SET, created_ms)                                                              \
     X(IF_SET, kept_bytes)                                                              \
     X(IF_SET, checkpoint_bytes)                                                        \
     X(IF_SET, preload)                                                                 \

@@ -269,6 +269,7 @@ apply_sweep_created(struct engine *engine, const struct record *record, struct e
     sweep->user = user_named(engine, created->user != NULL ? created->user : "");
     sweep->run_id = created->run_id;
     sweep->rules = created->rules;
+    sweep->created_ms = record->time.ms;
     sweep->run_key = record->run_key;
     sweep->directory = mem_strdup(created->directory);
     sweep_read_step_key(sweep, created->tags, created->tags_len);

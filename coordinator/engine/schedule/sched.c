@@ -141,7 +141,8 @@ static void send_sweep(struct agent *agent,
                       .kept_bytes = keeps_work_files(revision) ? INT64_MAX : 0,
                       .checkpoint_bytes =
                           keeps_checkpoints(revision->spec) ? INT64_MAX : 0,
-                      .hashes_files = true }
+                      .hashes_files = true,
+                      .created_ms = sweep->created_ms }
     };
     engine_send(effects, agent->peer, message);
 }

@@ -68,7 +68,7 @@ static enum err_code make(struct fixture *f, struct work_copy *copy, struct err 
 static struct work_copy *take_made(struct fixture *f)
 {
     struct err err = { 0 };
-    struct work_copy *copy = work_copy_take(f->copies);
+    struct work_copy *copy = work_copy_take(f->copies, 1);
     assert_ok(work_copy_is_made(copy) ? ERR_OK : make(f, copy, &err), &err);
     return copy;
 }
@@ -251,11 +251,11 @@ static void test_copy_that_cannot_be_made(void **state)
     struct fixture *f = *state;
     struct err err = { 0 };
     shell(tmpdir_path(&f->dir, "."), "mv from moved");
-    struct work_copy *copy = work_copy_take(f->copies);
+    struct work_copy *copy = work_copy_take(f->copies, 1);
     assert_int_equal(make(f, copy, &err), ERR_NOTFOUND);
     shell(tmpdir_path(&f->dir, "."), "mv moved from");
     release(f, copy);
-    copy = work_copy_take(f->copies);
+    copy = work_copy_take(f->copies, 1);
     assert_false(work_copy_is_made(copy));
     release(f, copy);
 }
