@@ -59,7 +59,8 @@ struct o_value {
 
 struct o_trial {
     enum trial_state state;
-    bool again; /* the user asked for it once more */
+    bool again;       /* the user asked for it once more */
+    uint64_t run_key; /* 0 until an attempt has ended */
     size_t revision;
     double *x; /* in that revision's space */
     uint32_t attempts;
@@ -216,6 +217,8 @@ void oracle_run_finished(struct sim *sim,
 void oracle_runs_at_end(struct sim *sim, const struct o_sweep *sweep);
 /* oracle_keep.c: the end of a sweep that keeps files of its best trials. */
 void oracle_kept(struct sim *sim, const struct o_sweep *sweep);
+/* … a ranking for `keep_files` starts with the best trial. */
+void oracle_files_ranked(struct sim *sim, const struct record *record);
 /* … its best model was registered, once; and at its end it must have been. */
 void oracle_model(struct sim *sim, const struct record *record);
 void oracle_model_at_end(struct sim *sim, const struct o_sweep *sweep);

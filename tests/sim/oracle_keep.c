@@ -112,6 +112,28 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
               "artifacts: none of %u good trials has its files", most);
 }
 
+void oracle_files_ranked(struct sim *sim, const struct record *record)
+{
+    const struct o_sweep *sweep = oracle_sweep(sim, record->key);
+    const struct keep_entry *first = &record->as.files_ranked.trials[0];
+    /* The oracle's results do not follow confirmation or edited constraints. */
+    bool knows_order = !sweep->is_confirmed
+                       && (sweep->specs.len == 1 || sweep->spec->constraints_len == 0);
+    bool has_best = false;
+    bool is_best = false;
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct o_trial *trial = &sweep->trials.ptr[i];
+        if (may_be_best(sweep, trial)) {
+            has_best = true;
+            is_best |= trial->run_key == first->run
+                       && (!knows_order || count_better(sweep, trial) == 0);
+        }
+    }
+    SIM_CHECK(sim, !has_best || (is_best && first->standing == STANDING_BEST),
+              "artifacts: the ranking of '%s' does not start with its best trial",
+              sweep->spec->name);
+}
+
 void oracle_model(struct sim *sim, const struct record *record)
 {
     struct o_sweep *sweep = oracle_sweep(sim, record->key);

@@ -9,7 +9,6 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
-#include "core/work_files.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 #include "tests/sim/keys.h"
@@ -555,6 +554,7 @@ static void on_ended(struct sim *sim, const struct record *record)
     }
     oracle_trial(sim, record->key)->value =
         ended->has_value ? ended->value : (double)NAN;
+    oracle_trial(sim, record->key)->run_key = record->run_key;
     oracle_trial(sim, record->key)->dropped = false; /* it has left files anew */
 }
 
@@ -563,9 +563,7 @@ static void on_dropped(struct sim *sim, const struct record *record)
     struct o_trial *trial = oracle_trial(sim, record->key);
     SIM_CHECK(sim, trial_state_is_final(trial->state),
               "artifacts: %llx lost its files and may go on", named(record->key));
-    /* oracle_kept checks the rule in `artifacts`; checkpoints have another number. */
-    trial->dropped |=
-        strcmp(record->as.artifacts_dropped.path, CHECKPOINT_FILES_PATTERN) != 0;
+    trial->dropped = true;
 }
 
 static void on_requeued(struct sim *sim, const struct record *record)
@@ -680,6 +678,9 @@ static void check_record(struct sim *sim, const struct record *record)
     case REC_ARTIFACTS_DROPPED:
         on_dropped(sim, record);
         return;
+    case REC_FILES_RANKED:
+        oracle_files_ranked(sim, record);
+        return;
     case REC_MODEL:
     case REC_EXCLUDED:
         oracle_model(sim, record);
@@ -695,7 +696,6 @@ static void check_record(struct sim *sim, const struct record *record)
     case REC_SESSION:
     case REC_PROJECT:
     case REC_PRIOR:
-    case REC_FILES_RANKED:
     case REC_NOTES:
     case REC_LOG:
     case REC_MARK:

@@ -179,7 +179,7 @@ def test_which_files_are_kept(lab):
     code = f"""factor = 1
 os.makedirs("__pycache__")
 os.symlink({lab.path("outside")!r}, "linked")
-for name, size in ((".hidden", 1), ("__pycache__/a.pyc", 1), ("plot.png", 1), ("big", 3000)):
+for name, size in ((".hidden", 1), ("__pycache__/a.pyc", 1), ("plot.png", 1), ("big", 1 << 20)):
     open(name, "w").write("x" * size)
 open("notes.txt", "a").write("changed")"""
     lab.write("p/notes.txt", "")
@@ -187,9 +187,9 @@ open("notes.txt", "a").write("changed")"""
     write_project(lab, "p", f"{PYTHON} train.py", code, rules + "{best: 2, size: 4KiB}")
     printed = run(lab, "p", site=site)
     kept = ["plot.png", "notes.txt", "out/model.pt"]
-    equal(files(lab), {4: ["plot.png"], 1: kept, 3: kept})
-    equal(printed.count("discarded 'big' of trial"), 1, printed)
-    assert "at most 2KiB" in printed and "winnow reproduce s/" in lab.winnow("best", "s").err
+    equal(files(lab), {4: ["plot.png"], 1: ["plot.png", "big", *kept[1:]], 3: kept})
+    assert "discarded" not in printed and "reproduce" not in lab.winnow("best", "s").err
+    assert re.search(r"not kept; `winnow reproduce \w+/2`", lab.winnow("artifacts", "s/2").err)
 
     write_project(lab, "p", f"{PYTHON} train.py", code, rules + "false")
     assert "discarded" not in run(lab, "p", "--new", site=site)
@@ -199,7 +199,8 @@ open("notes.txt", "a").write("changed")"""
     write_project(lab, "p", f"{PYTHON} train.py", "factor = 1\nopen('big', 'w').write('y' * 40000)")
     printed = run(lab, "p", "--new", "--artifact-quota", "64KiB", site=site)
     equal(values(lab), {4: 4, 1: 1, 3: 3})
-    equal(printed.count("half of --artifact-quota"), 1, printed)
+    equal(lab.winnow("artifacts", "s/best", "winnow-files/big", "--to", "-").out, "y" * 40000,
+          printed)
 
 
 def test_large_ignored_data(lab):
@@ -332,12 +333,17 @@ def test_which_checkpoints_are_kept(lab):
         equal(glob.glob(lab.path("shared/*/*")), [], "directories of finished trials")
 
 
-def test_checkpoints_that_are_too_large(lab):
+def test_checkpoints_with_large_or_invalid_files(lab):
     os.mkdir(lab.path("shared"))
     write_project(lab, "p", f"{PYTHON} train.py", SAVE.format(size=2000),
                   "keep_files: {best: 1, size: 1KiB}")
     printed = run(lab, "p", "--set", "run.checkpoint=local")
-    assert re.search("discarded .* of the checkpoint of trial .* at most 1KiB", printed), printed
+    assert "discarded" not in printed, printed
+    equal(lab.winnow("artifacts", "s/best", "winnow-checkpoint/last", "--to", "-").out, "1" * 2000)
+    write_project(lab, "p", f"{PYTHON} train.py",
+                  SAVE.format(size=2000) + "\nopen(saved + '/control' + chr(1), 'w')")
+    printed = run(lab, "p", "--new", "--set", "run.checkpoint=local")
+    assert re.search("discarded 'control.* of the checkpoint of trial", printed), printed
     printed = run(lab, "p", "--new", "--set", f"run.checkpoint={{path: {lab.path('shared')}}}")
     for text in (printed, lab.winnow("best", "s").err):
         directory = re.search("stay until you remove them: '(.*)'", text).group(1)
@@ -392,7 +398,7 @@ TESTS = (*map(the_same_everywhere, PROJECTS), test_which_files_are_kept, test_la
          test_files_beside_the_project, test_shell_script_below_the_top,
          test_checkpoints_are_not_copied,
          test_which_checkpoints_are_kept,
-         test_checkpoints_that_are_too_large, test_git_ignores_the_home,
+         test_checkpoints_with_large_or_invalid_files, test_git_ignores_the_home,
          test_workflow_with_a_link, test_copies_keep_the_group)
 with ThreadPoolExecutor(4) as threads:  # they mostly wait for jobs
     list(threads.map(main, TESTS))

@@ -108,10 +108,11 @@ def collecting_twice_changes_nothing(lab):
     leave_results(lab)
     shutil.copytree(lab.path(".winnow/undelivered"), lab.path("again"))
     for _ in range(2):
+        shutil.copytree(lab.path("again"), lab.path(".winnow/undelivered"), dirs_exist_ok=True)
         process, _ = coordinator(lab)
         wait_for("the collection", lambda: not left(lab))
         process.kill()
-        shutil.copytree(lab.path("again"), lab.path(".winnow/undelivered"), dirs_exist_ok=True)
+    coordinator(lab)  # has nothing to collect, but may have to hash the file
     check_whole(lab)
 
 

@@ -61,8 +61,8 @@ def test_large_file_is_not_truncated_through_its_link(lab: Lab) -> None:
 def test_prepared_data(lab: Lab) -> None:
     script = """echo $1 >m.pt
 test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my data/$i"; done; }"""
-    assert "by hand" in run(lab, script, "keep_files: {size: 1MiB}")
-    said = run(lab, script, "keep_files: true", "--home", lab.path("other"))
+    assert "by hand" in run(lab, script, "keep_files: false\nproject: {copy: true}")
+    said = run(lab, script, "keep_files: {size: 1MiB}", "--home", lab.path("other"))
     (command,) = re.findall("winnow (artifacts .* --into .*)", said)
     assert not os.path.exists(lab.path("a/src/my data"))
     assert {"artifacts", "--into"} <= set(shlex.split(command)), command

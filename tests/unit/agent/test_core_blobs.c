@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "base/provisional_hash.h"
+
 #define MIB ((uint64_t)1024 * 1024)
 
 /* The hash of a file that does not matter. */
@@ -83,6 +85,29 @@ static void test_named_then_offered_then_sent(void **state)
     have(&rig, (struct msg_blob_have){ .hash = hash('1'), .have = 300 * 1024 });
     assert_string_equal(rig_get(&rig, AGENT_FX_BLOB_DROP)->as.blob.hash, hash('1'));
     assert_int_equal(counts(&rig).blobs, 0);
+    rig_fini(&rig);
+}
+
+static void test_staged_files_wait_for_the_result(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig, 2);
+    rig_ready(&rig);
+    uint64_t serial = running(&rig, 0);
+    const char *staged = PROVISIONAL_HASH_PREFIX "0123456789abcdef0123456789abcdef";
+    struct agent_file file = { .blob = { staged, MIB }, .path = "model.pt" };
+    rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_FILES,
+                                         .serial = serial,
+                                         .as.files = { .files = &file, .len = 1 } });
+    assert_int_equal(rig_count(&rig, AGENT_FX_BLOB_SEND), 0);
+    rig_ack(&rig, 1, 0, agent_core_reported(rig.core, serial));
+    assert_int_equal(rig_count(&rig, AGENT_FX_BLOB_SEND), 0);
+    rig_exit(&rig, serial, 0);
+    assert_true(rig_report(&rig)->has_ended);
+    const struct agent_effect *offer = rig_get(&rig, AGENT_FX_BLOB_SEND);
+    assert_string_equal(offer->as.blob.hash, staged);
+    assert_true(offer > rig_get(&rig, AGENT_FX_REPORT_SEND));
     rig_fini(&rig);
 }
 
@@ -285,6 +310,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_named_then_offered_then_sent),
+        TEST(test_staged_files_wait_for_the_result),
         TEST(test_files_of_other_runs),
         TEST(test_little_is_out_at_once),
         TEST(test_reports_go_first),

@@ -36,6 +36,7 @@ target_compile_definitions(test_core_spec_files PRIVATE
 add_unit_test(core_spec_warnings test_spec_warnings.c LIBS core)
 add_unit_test(core_spec_secret test_spec_secret.c LIBS core)
 add_unit_test(core_fair_share test_fair_share.c LIBS core)
+add_unit_test(core_keep_plan test_keep_plan.c LIBS core)
 add_unit_test(core_spec_set test_spec_set.c LIBS core)
 add_unit_test(core_sweep_spec test_sweep_spec.c LIBS spec_rig)
 add_unit_test(core_table test_table.c LIBS core)

@@ -13,6 +13,9 @@
 
 /* SHA-256 of "abc", as FIPS 180-2 gives it. */
 #define ABC "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
+/* Its million times "a", and the same followed by "b", from Python's hashlib. */
+#define MILLION_A  "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0"
+#define MILLION_AB "022fab15c2e79584f04d0c32ec621c850fc874101286919586a7f581fd52b4e4"
 
 static struct blob_hash hash_of(const char *text)
 {
@@ -45,6 +48,29 @@ static void test_hash(void **state)
     assert_int_equal(size, 3);
     assert_code(blob_of_file(tmpdir_path(&dir, "none"), &hash, &size, &err),
                 ERR_NOTFOUND);
+}
+
+/* The size of the first chunk selects the implementation. */
+static void test_large_sums_and_their_copies(void **state)
+{
+    UNUSED(state);
+    static const size_t first_chunks[] = { 1, 131071, 131072, 999999, 1000000 };
+    static char bytes[1000000];
+    memset(bytes, 'a', sizeof bytes);
+    for (size_t i = 0; i < ARRAY_LEN(first_chunks); i++) {
+        struct blob_hash hash;
+        struct blob_sum *sum = blob_sum_create();
+        blob_sum_add(sum, bytes, first_chunks[i]);
+        blob_sum_add(sum, bytes, sizeof bytes - first_chunks[i]);
+        struct blob_sum *copy = blob_sum_copy(sum);
+        blob_sum_add(copy, "b", 1);
+        blob_sum_end(sum, &hash);
+        blob_sum_destroy(sum);
+        assert_string_equal(hash.hex, MILLION_A);
+        blob_sum_end(copy, &hash);
+        blob_sum_destroy(copy);
+        assert_string_equal(hash.hex, MILLION_AB);
+    }
 }
 
 static void test_parse(void **state)
@@ -175,13 +201,10 @@ static void test_part_empty(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_hash),
-        TEST(test_parse),
-        TEST(test_keep),
-        TEST(test_part_resumed),
-        TEST(test_part_wrong_bytes),
-        TEST(test_part_too_long),
-        TEST(test_part_empty),
+        TEST(test_hash),          TEST(test_large_sums_and_their_copies),
+        TEST(test_parse),         TEST(test_keep),
+        TEST(test_part_resumed),  TEST(test_part_wrong_bytes),
+        TEST(test_part_too_long), TEST(test_part_empty),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

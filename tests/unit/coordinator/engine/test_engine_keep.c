@@ -61,6 +61,24 @@ static void the_best_trials_keep_theirs(void **state)
     rig_fini(&rig);
 }
 
+/* The newest ranking has `len` trials, and all but this one are losers. */
+static void assert_only_best(const struct rig *rig, uint32_t trial, size_t len)
+{
+    size_t at = rig->records.len - 1;
+    while (at > 0 && rig->records.ptr[at]->kind != REC_FILES_RANKED) {
+        at--;
+    }
+    assert_int_equal(rig->records.ptr[at]->kind, REC_FILES_RANKED);
+    const struct keep_ranking *ranking = &rig->records.ptr[at]->as.files_ranked;
+    struct attempt_key key = { 1, trial, 1 };
+    assert_int_equal(ranking->len, len);
+    assert_int_equal(ranking->trials[0].run, engine_trial(rig->engine, key)->run_key);
+    for (size_t i = 0; i < len; i++) {
+        assert_int_equal(ranking->trials[i].standing,
+                         i == 0 ? STANDING_BEST : STANDING_LOSER);
+    }
+}
+
 static void the_best_trial_keeps_its_checkpoint(void **state)
 {
     UNUSED(state);
@@ -71,8 +89,10 @@ static void the_best_trial_keeps_its_checkpoint(void **state)
                      "objective: {metric: acc, goal: max}\nkeep_files: false\n"
                      "space: {n: {int: [0, 100000]}}\nbudget: {trials: 40}\n");
     finish(&rig, 0, 0.5, "");
-    finish(&rig, 1, 0.4, "1 winnow-checkpoint/** 0");
-    finish(&rig, 2, 0.6, "0 winnow-checkpoint/** 0");
+    finish(&rig, 1, 0.4, "");
+    assert_only_best(&rig, 0, 2);
+    finish(&rig, 2, 0.6, "");
+    assert_only_best(&rig, 2, 3);
     rig_fini(&rig);
 }
 
