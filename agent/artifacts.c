@@ -42,7 +42,7 @@ struct taking {
     struct capture capture;
     json_t *pins; /* of the declared outputs; NULL: they were not taken */
     struct err outputs_err;
-    const char *home_staging; /* among those of `capture`; NULL: none */
+
     bool keeps_checkpoint;
     struct work_files work_files;
     struct trial_writes writes;
@@ -93,7 +93,10 @@ static void take_what_is_left(const struct trial *trial, struct capture *capture
         patterns[i] = spec->artifacts[i].path;
     }
     if (scratch_has_artifacts(trial->scratch)) {
+        /* Every trial keeps these, and a hash saves the upload of equal ones. */
+        capture->is_deduplicated = true;
         capture_folder(capture, trial->scratch->artifacts_dir);
+        capture->is_deduplicated = false;
     }
     if (filter.patterns_len > 0) {
         capture_matching(capture, trial->launch.work_dir, &filter);
@@ -260,7 +263,8 @@ static void report_work_files(struct trial *trial, const struct work_files *file
 static void report_staging(const struct taking *taking)
 {
     const char *dir = taking->capture.staged_in;
-    if (dir == NULL || dir == taking->home_staging) {
+    if (dir == NULL
+        || (taking->capture.stages_in_home && dir == taking->capture.staging.ptr[0])) {
         return;
     }
     AUTO_FREE char *path = dir[0] == '/' ? mem_strdup(dir)
@@ -376,7 +380,7 @@ static void choose_staging(struct taking *taking)
                      mem_printf("%s/" STAGING_DIR "/%s", roots[i], trial->name));
         }
     }
-    taking->home_staging = roots[0] != NULL ? taking->capture.staging.ptr[0] : NULL;
+    taking->capture.stages_in_home = roots[0] != NULL;
 }
 
 static void taking_start(struct taking *taking)

@@ -233,7 +233,8 @@ static struct captured file_named(struct capture *c, const char *path)
 static bool
 stage_file(struct capture *c, const char *from, bool moves, struct captured *file)
 {
-    for (size_t i = 0; i < c->staging.len; i++) {
+    size_t len = c->is_deduplicated ? c->stages_in_home : c->staging.len;
+    for (size_t i = 0; i < len; i++) {
         AUTO_FREE char *target = fsx_path_join(c->staging.ptr[i], file->path);
         AUTO_FREE char *to =
             target[0] == '/' ? mem_strdup(target) : fsx_path_join(c->dir, target);

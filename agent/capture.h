@@ -41,6 +41,8 @@ struct capture {
     /* Staging directories in order of preference, absolute or relative to `dir`; owned.
      * Without any, all files are hashed. */
     VEC(char *) staging;
+    bool stages_in_home;   /* the first one is there */
+    bool is_deduplicated;  /* the next files are hashed unless they are staged there */
     const char *staged_in; /* the least preferred one that was used; NULL: none */
 };
 

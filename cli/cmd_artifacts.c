@@ -256,7 +256,8 @@ await_files(struct look *look, const struct opts *opts, json_t *files, struct er
         if (waited_ms % PROGRESS_MS == 0) {
             char size[NUM_TEXT_SIZE];
             num_format_size_about((uint64_t)left, size);
-            output_say("waiting for the coordinator to store %s", size);
+            output_say("waiting for the coordinator to store %s (%lld s)", size,
+                       (long long)(waited_ms / MS_PER_S));
         }
         clock_sleep_ms(POLL_MS);
         json_array_clear(files);

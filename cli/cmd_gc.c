@@ -11,6 +11,7 @@
 #include "base/sys/clock.h"
 #include "cli/io/output.h"
 #include "coordinator/files/packages.h"
+#include "store/staged.h"
 
 /* ---- removing runs ---- */
 
@@ -30,6 +31,7 @@ remove_one(const struct where *where, const json_t *what, struct err *err)
     if (code == ERR_OK && where->connect == NULL
         && run_id_is_valid(json_text(what, "run"))) {
         agent_dirs_remove_checkpoints(where->home, json_text(what, "run"));
+        staged_collect_in(where->home);
     }
     return code;
 }

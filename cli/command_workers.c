@@ -19,9 +19,17 @@ static void on_signal(void *ctx, enum end_level level)
     bool has_pool = workers->config.attachment.has_pool;
     const struct launch *place = config->request.place;
     const char *pool = place != NULL ? place->first_pool : config->workers.pool;
+    bool is_storing = workers->end == LOCAL_END_FINISH
+                      && json_object_get(workers->status, "storing") != NULL;
     bool was_active = workers->end < LOCAL_END_FINISH;
-    self->is_interrupted = self->is_interrupted || was_active || level == END_LEVEL_NOW;
+    self->is_interrupted =
+        self->is_interrupted || was_active || is_storing || level == END_LEVEL_NOW;
     progress_clear(self->progress);
+    if (is_storing && level < END_LEVEL_STOP) {
+        output_say(
+            "waiting until the trials' files are stored; press Ctrl-C again to exit");
+        return;
+    }
     /* Only Ctrl-C comes from a person: the others mean that a terminal was lost, or
      * that a watchdog or a time limit ends this process. In a job, LSF sends INT. */
     if (has_pool && !pool_text_runs_steps(pool)
@@ -36,7 +44,8 @@ static void on_signal(void *ctx, enum end_level level)
     } else if (level == END_LEVEL_NOW) {
         local_workers_end(workers, has_pool ? LOCAL_END_STOP : LOCAL_END_LEAVE);
     } else if (level == END_LEVEL_STOP) {
-        output_say(config->once
+        output_say(is_storing ? "exiting; winnow resume stores the remaining files"
+                   : config->once
                        ? "stopping the trial"
                        : "stopping the running trials; the sweep can be resumed");
         local_workers_end(workers, LOCAL_END_STOP);

@@ -13,7 +13,9 @@
 
 uint64_t keep_small_bytes(const struct keep_ranking *ranking)
 {
-    uint64_t share = ranking->shortage > 0 ? 0 : ranking->size / SMALL_SHARES;
+    uint64_t share = ranking->shortage > 0 || ranking->pattern != NULL
+                         ? 0
+                         : ranking->size / SMALL_SHARES;
     return share >= STAGED_BYTES_MIN ? share : STAGED_BYTES_MIN - 1;
 }
 
@@ -83,6 +85,9 @@ static void make_room(const struct keep_ranking *ranking, struct trial_files *fi
         if (ranking->trials[i].run == ranking->run) {
             needy = (struct candidate){ &ranking->trials[i], &files[i] };
         }
+    }
+    if (needy.files != NULL && needy.files->fate > FATE_KEPT) {
+        return;
     }
     AUTO_FREE struct candidate *victims =
         mem_alloc_array(ranking->len, sizeof *victims);

@@ -30,6 +30,7 @@ struct keep_ranking {
     uint64_t run;  /* whose files are new; 0: no particular run's */
     uint64_t
         shortage; /* bytes to free for those, or without a run for running trials */
+    const char *pattern; /* of a rule in `artifacts`; NULL: `keep_files` is meant */
 };
 
 /* From the least to the most safe. */
@@ -48,9 +49,9 @@ enum files_fate {
 };
 
 struct trial_files {
-    enum files_state state;
     uint64_t small_bytes, large_bytes; /* see keep_small_bytes */
-    enum files_fate fate;              /* the result */
+    enum files_state state;
+    enum files_fate fate; /* the result */
 };
 
 /* A trial's smallest files count as small while their sum is at most this. */

@@ -223,6 +223,7 @@ static void pack_record(struct packer *packer, struct record *record)
     case REC_FILES_RANKED:
         PACK_COLUMN(packer, record->as.files_ranked.trials,
                     record->as.files_ranked.len);
+        pack_text(packer, &record->as.files_ranked.pattern);
         return;
     case REC_POOL:
         pack_text(packer, &record->as.pool.text);

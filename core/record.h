@@ -386,6 +386,9 @@ struct rec_excluded {
 struct rec_artifacts_dropped {
     const char *path; /* base/glob.h: those that it names … */
     uint32_t keep;    /* … but the newest so many */
+    /* Not recorded. While this run's files are on their way, they stay, until a later
+     * REC_FILES_RANKED. 0: none. */
+    uint64_t successor;
 };
 
 /* A sweep has ended whose best model was to be registered. */

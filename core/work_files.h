@@ -7,11 +7,19 @@
 #ifndef CORE_WORK_FILES_H
 #define CORE_WORK_FILES_H
 
+#include "base/text.h"
+
 #define WORK_FILES_DIR     "winnow-files"
 #define WORK_FILES_PATTERN WORK_FILES_DIR "/**"
 
 #define CHECKPOINT_FILES_DIR     "winnow-checkpoint"
 #define CHECKPOINT_FILES_PATTERN CHECKPOINT_FILES_DIR "/**"
+
+static inline bool artifact_is_work_file(const char *path)
+{
+    return text_has_head(path, WORK_FILES_DIR, '/')
+           || text_has_head(path, CHECKPOINT_FILES_DIR, '/');
+}
 
 /* Until they are stored, an attempt's files of this size or more are staged in
  * STAGING_DIR/RUN_ID-ATTEMPT/, in the home if that is on their file system. */

@@ -189,7 +189,7 @@ void artifacts_drop_unregistered(struct store *store,
 
 /* Each of winnow's own directories has its own rule: one such as `*.csv` or `**` must
  * not remove what the next step needs, for example. */
-static bool rule_covers(const char *pattern, const char *path)
+bool artifact_rule_covers(const char *pattern, const char *path)
 {
     const char *own = is_within(path, OUTPUTS_DIR)            ? OUTPUTS_PATTERN
                       : is_within(path, WORK_FILES_DIR)       ? WORK_FILES_PATTERN
@@ -208,7 +208,7 @@ static void find_expired(struct store *store,
     uint32_t kept = 0;
     while (stmt_next(row)) {
         const char *path = col_text(row, 0);
-        if (rule_covers(dropped->path, path) && kept++ >= dropped->keep) {
+        if (artifact_rule_covers(dropped->path, path) && kept++ >= dropped->keep) {
             vec_push(&paths->items, mem_strdup(path));
         }
     }
@@ -229,7 +229,8 @@ find_discarded(struct db *db, const struct record *record, struct artifact_paths
 void artifacts_keep(struct store *store, const struct record *record)
 {
     struct artifact_paths paths = { { 0 } };
-    if (record->kind == REC_ARTIFACTS_DROPPED) {
+    if (record->kind == REC_ARTIFACTS_DROPPED
+        && !kept_files_await_successor(store, record)) {
         find_expired(store, record, &paths);
     } else if (record_discards_attempt(record)) {
         find_discarded(&store->db, record, &paths);

@@ -15,19 +15,33 @@ enum column {
     COL_ATTEMPT
 };
 
-/* The smallest first. */
-static struct stmt *select_files(struct store *store, uint64_t run)
+/* A run's files that a rule covers; a NULL pattern stands for `keep_files`. */
+struct file_set {
+    struct store *store;
+    uint64_t run;
+    const char *pattern;
+};
+
+static struct stmt *select_files(struct file_set set)
 {
-    struct stmt *row = stmt_of(&store->db, SQL_ARTIFACTS_KEPT, run);
-    bind_text(row, WORK_FILES_PATTERN);
-    bind_text(row, CHECKPOINT_FILES_PATTERN);
-    return row;
+    return stmt_of(&set.store->db, SQL_ARTIFACTS_BY_SIZE, set.run);
 }
 
-static bool has_files(struct store *store, uint64_t run)
+static bool next_file(struct file_set set, struct stmt *row)
 {
-    struct stmt *row = select_files(store, run);
-    bool found = stmt_next(row);
+    bool found = false;
+    while (!found && stmt_next(row)) {
+        const char *path = col_text(row, COL_PATH);
+        found = set.pattern != NULL ? artifact_rule_covers(set.pattern, path)
+                                    : artifact_is_work_file(path);
+    }
+    return found;
+}
+
+static bool has_files(struct file_set set)
+{
+    struct stmt *row = select_files(set);
+    bool found = next_file(set, row);
     stmt_end(row);
     return found;
 }
@@ -39,38 +53,36 @@ static int64_t trimmed_attempt(struct store *store, uint64_t run)
     return stmt_i64(row, 0);
 }
 
-static struct trial_files
-measure_files(struct store *store, uint64_t run, uint64_t small_max)
+static struct trial_files measure_files(struct file_set set, uint64_t small_max)
 {
     struct trial_files files = { .state = FILES_STORED };
     int64_t attempt = 0;
-    struct stmt *row = select_files(store, run);
-    while (stmt_next(row)) {
+    struct stmt *row = select_files(set);
+    while (next_file(set, row)) {
         uint64_t size = col_u64(row, COL_SIZE);
         const char *hash = col_text(row, COL_HASH);
         *(files.small_bytes + size <= small_max ? &files.small_bytes
                                                 : &files.large_bytes) += size;
         if (files.state != FILES_REFUSED && hash_is_provisional(hash)) {
             files.state =
-                staged_is_refused(store->home, hash) ? FILES_REFUSED : FILES_COMING;
+                staged_is_refused(set.store->home, hash) ? FILES_REFUSED : FILES_COMING;
         }
         attempt =
             col_i64(row, COL_ATTEMPT) > attempt ? col_i64(row, COL_ATTEMPT) : attempt;
     }
-    if (attempt == 0 || attempt <= trimmed_attempt(store, run)) {
+    if (attempt == 0 || attempt <= trimmed_attempt(set.store, set.run)) {
         files.state = FILES_PARTIAL;
     }
     return files;
 }
 
-static void
-delete_files(struct store *store, uint64_t run, const struct trial_files *files)
+static void delete_files(struct file_set set, const struct trial_files *files)
 {
     struct artifact_paths paths = { { 0 } };
     uint64_t sum = 0;
     int64_t attempt = 0;
-    struct stmt *row = select_files(store, run);
-    while (stmt_next(row)) {
+    struct stmt *row = select_files(set);
+    while (next_file(set, row)) {
         sum += col_u64(row, COL_SIZE);
         attempt =
             col_i64(row, COL_ATTEMPT) > attempt ? col_i64(row, COL_ATTEMPT) : attempt;
@@ -80,31 +92,43 @@ delete_files(struct store *store, uint64_t run, const struct trial_files *files)
     }
     if (files->fate == FATE_TRIMMED && paths.items.len > 0) {
         AUTO_FREE char *value = mem_printf("%lld", (long long)attempt);
-        int64_t key = names_key(store, TAG_FILES_TRIMMED);
-        struct stmt *tag = stmt_of(&store->db, SQL_TAG_PUT, run);
+        int64_t key = names_key(set.store, TAG_FILES_TRIMMED);
+        struct stmt *tag = stmt_of(&set.store->db, SQL_TAG_PUT, set.run);
         bind_i64(tag, key);
         bind_text(tag, value);
         stmt_do(tag);
     }
-    artifacts_drop_unregistered(store, run, &paths);
+    artifacts_drop_unregistered(set.store, set.run, &paths);
 }
 
 void kept_files_apply(struct store *store, const struct keep_ranking *ranking)
 {
+    struct file_set set = { store, ranking->run, ranking->pattern };
     /* Trials that write nothing may end thousands of times a second. */
-    if (ranking->run != 0 && ranking->shortage == 0
-        && !has_files(store, ranking->run)) {
+    if (ranking->run != 0 && ranking->shortage == 0 && !has_files(set)) {
         return;
     }
     AUTO_FREE struct trial_files *files = mem_alloc_array(ranking->len, sizeof *files);
     for (size_t i = 0; i < ranking->len; i++) {
-        files[i] =
-            measure_files(store, ranking->trials[i].run, keep_small_bytes(ranking));
+        set.run = ranking->trials[i].run;
+        files[i] = measure_files(set, keep_small_bytes(ranking));
     }
     keep_plan(ranking, files);
     for (size_t i = 0; i < ranking->len; i++) {
         if (files[i].fate >= FATE_TRIMMED) {
-            delete_files(store, ranking->trials[i].run, &files[i]);
+            set.run = ranking->trials[i].run;
+            delete_files(set, &files[i]);
         }
     }
+}
+
+bool kept_files_await_successor(struct store *store, const struct record *record)
+{
+    const struct rec_artifacts_dropped *dropped = &record->as.artifacts_dropped;
+    const struct file_set own = { store, record->run_key, dropped->path };
+    const struct file_set successor = { store, dropped->successor, dropped->path };
+    enum files_state state =
+        successor.run != 0 ? measure_files(successor, 0).state : FILES_PARTIAL;
+    return (state == FILES_COMING || state == FILES_REFUSED)
+           && (state == FILES_COMING || measure_files(own, 0).state == FILES_STORED);
 }

@@ -21,6 +21,7 @@ struct trial_file {
     uint32_t sweep, trial;
     struct run_id run_id;
     char *staged_path; /* where it is if it was staged in the home; owned */
+    bool is_kept;      /* by `keep_files` */
     bool has_ended;    /* the attempt that wrote it */
 };
 
@@ -37,6 +38,7 @@ void trial_files_fini(struct trial_file_list *list);
 /* The sizes of a run's artifacts. */
 struct run_bytes {
     uint64_t all;
+    uint64_t kept;   /* by `keep_files` */
     uint64_t staged; /* with a provisional hash … */
     uint64_t absent; /* … and not yet in HOME/artifacts; only if `counts_absent` */
 };
@@ -65,5 +67,6 @@ struct staged_removal {
 /* Removes the files in the home's staging directory that no run has or can still get.
  */
 struct staged_removal staged_collect(struct store_reader *reader, bool dry_run);
+void staged_collect_in(const char *home);
 
 #endif

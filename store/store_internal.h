@@ -195,6 +195,9 @@ void artifacts_drop_unregistered(struct store *store,
                                  struct artifact_paths *paths);
 /* Applies REC_FILES_RANKED; in kept_files.c. */
 void kept_files_apply(struct store *store, const struct keep_ranking *ranking);
+/* See rec_artifacts_dropped.successor. */
+bool kept_files_await_successor(struct store *store, const struct record *record);
+bool artifact_rule_covers(const char *pattern, const char *path);
 /* Removes bytes that lost their last name in the batch. */
 void artifacts_committed(struct store *store);
 

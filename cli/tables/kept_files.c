@@ -5,6 +5,7 @@
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "base/sys/clock.h"
+#include "client/local_cluster/local_cluster.h"
 #include "core/work_files.h"
 #include "package/show.h"
 
@@ -35,10 +36,10 @@ static json_t *list_artifacts(struct look *look, const char *run)
 
 static bool is_kept(const json_t *file)
 {
-    return is_below(file, WORK_FILES_DIR) || is_below(file, CHECKPOINT_FILES_DIR);
+    return artifact_is_work_file(json_text(file, "path"));
 }
 
-/* The kept files that can be fetched, now or soon. */
+/* The kept and the large files that can be fetched, now or soon. */
 static json_t *list_files(struct look *look, const char *run)
 {
     AUTO_JSON json_t *all = list_artifacts(look, run);
@@ -46,7 +47,8 @@ static json_t *list_files(struct look *look, const char *run)
     bool is_held = look_is_held(look);
     for (size_t i = 0; i < json_array_size(all); i++) {
         json_t *file = json_array_get(all, i);
-        if (is_kept(file)
+        bool is_result = is_kept(file) || json_int(file, "size") >= STAGED_BYTES_MIN;
+        if (is_result
             && (has_state(file, "here") || json_str(file, "staged") != NULL
                 || (is_held && has_state(file, "coming")))) {
             json_push(files, json_incref(file));
@@ -147,6 +149,7 @@ void kept_files_locate(struct look *look,
 struct subject {
     const json_t *shown;
     const char *label, *resume, *reproduce;
+    bool has_local_agent; /* whose work directory in the home has undelivered files */
 };
 
 static bool is_expected(const json_t *file, const json_t *trial)
@@ -172,19 +175,21 @@ static void warn_unstored(const struct subject *trial, const json_t *files)
     strbuf_addf(&text, "some files of %s are not stored yet (", trial->label);
     add_names(files, &text);
     strbuf_adds(&text, ")");
+    const char *when = has_state(file, "refused") ? " once there is space" : "";
     if (has_state(file, "refused")) {
-        strbuf_addf(&text, ": %s. Once there is space, `%s` stores them",
-                    json_text(file, "cause"), trial->resume);
-    } else if (place == NULL) {
-        strbuf_addf(&text, "; `%s` stores them", trial->resume);
+        strbuf_addf(&text, ": %s", json_text(file, "cause"));
     }
     if (json_str(file, "staged") != NULL) {
-        strbuf_addf(&text, ". Until then, see '%s'", json_str(file, "staged"));
+        strbuf_addf(&text, "; `%s` stores them%s. Until then, see '%s'", trial->resume,
+                    when, json_str(file, "staged"));
+    } else if (trial->has_local_agent) {
+        strbuf_addf(&text, "; `%s` stores them%s", trial->resume, when);
     } else {
         strbuf_addf(
             &text,
-            ". They were left in %s; if they are gone from there, `%s` trains it again",
-            text_or(place, "its agent's work directory"), trial->reproduce);
+            ". They were left in %s, and that agent delivers them%s when it is "
+            "connected to a coordinator. If they are gone, `%s` trains it again",
+            text_or(place, "its agent's work directory"), when, trial->reproduce);
     }
     output_say("%s", strbuf_cstr(&text));
 }
@@ -243,7 +248,12 @@ void kept_files_warn_gone(struct look *look,
                                        cell != NULL ? " of " : "", text_or(cell, ""));
     AUTO_FREE char *resume = command_for("resume", name, where);
     AUTO_FREE char *reproduce = command_for("reproduce", ref, where);
-    warn_of_trial(look, &(struct subject){ shown, label, resume, reproduce }, run);
+    AUTO_JSON json_t *owner = NULL;
+    bool is_local = where->connect == NULL
+                    && look_ask(look, "resolve", "ref", name, &owner, NULL) == ERR_OK
+                    && agent_dir_is_kept_for(where->home, json_text(owner, "run_id"));
+    warn_of_trial(look, &(struct subject){ shown, label, resume, reproduce, is_local },
+                  run);
 }
 
 void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep)

@@ -51,7 +51,7 @@ static bool report_undelivered(const struct local_workers *self)
             left.results == 0 ? "files"
             : left.files == 0 ? "results"
                               : "results and files",
-            self->dir.path);
+            left.results > 0 ? self->dir.path : self->config.attachment.home);
         local_workers_say(self, line);
     }
     return left.results + left.files > 0;

@@ -75,6 +75,7 @@ struct ev_files {
     const char *refusal; /* why they stay where they are; NULL: they do not */
     /* Once they are stored: */
     uint64_t bytes;
+    uint64_t kept_bytes; /* the part under `keep_files` */
     uint64_t disk_free, quota_free;
     bool is_on_home_disk; /* the trial wrote them there */
 };

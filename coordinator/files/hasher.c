@@ -113,6 +113,7 @@ static void run_rename(uv_work_t *work)
     }
     struct run_bytes bytes = staged_measure(self->reader, self->files.run, false);
     self->files.bytes = bytes.staged == 0 ? bytes.all : 0;
+    self->files.kept_bytes = bytes.kept;
     self->files.disk_free = artifact_files_room(home);
 }
 

@@ -64,7 +64,10 @@ static uint64_t find_shortage(const struct upload *upload,
 {
     const char *home = upload->config->home;
     bool drains = upload->config->drains;
-    uint64_t quota = is_in_home && drains ? UINT64_MAX : quota_free(upload);
+    /* On its way to a bucket, a model takes no more space, and its logs go with it. */
+    bool is_free =
+        is_in_home || (file != NULL && file->is_kept && file->size < STAGED_BYTES_MIN);
+    uint64_t quota = is_free && drains ? UINT64_MAX : quota_free(upload);
     uint64_t disk =
         is_in_home ? UINT64_MAX
                    : artifact_files_room(home) + staged_arrived(home, upload->hash.hex);

@@ -166,7 +166,7 @@ static void upload_refuse(struct upload *upload, const struct err *err)
     if (upload->room.count || upload->room.quota_bytes == 0) {
         uploads->refused_at = uploads->now;
     }
-    if (!uploads->no_room_told) {
+    if (!uploads->no_room_told && upload->refusal == NULL) {
         uploads->no_room_told = true;
         uploads->config.no_room(uploads->config.ctx, err->msg);
     }
@@ -201,7 +201,7 @@ static void upload_go_on(struct upload *upload)
 
 static void on_opened(struct upload *upload, const struct outcome *outcome)
 {
-    upload->owner->no_room_told = false;
+    upload->owner->no_room_told &= outcome->unwanted || outcome->whole;
     if (outcome->files.is_on_home_disk) {
         quota_reserve(&upload->owner->quota, &upload->hash, upload->size);
         quota_release(&upload->owner->quota, &upload->hash, upload->size, true);

@@ -8,6 +8,7 @@
 #include "base/sys/walk.h"
 #include "core/work_files.h"
 #include "store/query/query.h"
+#include "store/store.h"
 
 /* The least or greatest hash with that prefix. */
 static struct artifact_hash hash_bound(const char *prefix, char filler)
@@ -33,6 +34,7 @@ struct trial_file_list trial_files_find(struct store_reader *reader, const char 
                                    .run = col_u64(row, 2),
                                    .sweep = col_u32(row, 3),
                                    .trial = col_u32(row, 4),
+                                   .is_kept = artifact_is_work_file(col_text(row, 7)),
                                    .has_ended = col_i64(row, 8) != 0 };
         (void)snprintf(file.hash, sizeof file.hash, "%s", col_text(row, 0));
         (void)snprintf(file.run_id.hex, sizeof file.run_id.hex, "%s", col_text(row, 5));
@@ -60,6 +62,7 @@ staged_measure(struct store_reader *reader, uint64_t run, bool counts_absent)
         const char *hash = col_text(row, 0);
         uint64_t size = col_u64(row, 1);
         bytes.all += size;
+        bytes.kept += artifact_is_work_file(col_text(row, 2)) ? size : 0;
         if (hash_is_provisional(hash)) {
             bool is_absent = counts_absent
                              && staged_size(reader->home, hash, ".part") < 0
@@ -129,4 +132,13 @@ struct staged_removal staged_collect(struct store_reader *reader, bool dry_run)
         }
     }
     return removed;
+}
+
+void staged_collect_in(const char *home)
+{
+    struct store_reader *reader = NULL;
+    if (staged_exist(home) && store_reader_open(home, &reader, NULL) == ERR_OK) {
+        (void)staged_collect(reader, false);
+        store_reader_close(reader);
+    }
 }

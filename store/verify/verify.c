@@ -78,7 +78,9 @@ static const struct {
     [FILE_MISSING] = { "missing", "; lost, or never delivered by an agent", true },
     [FILE_CHANGED] = { "damaged", "; the content does not match the hash", true },
     [FILE_UNREADABLE] = { "unreadable", "", true },
-    [FILE_PENDING] = { "missing so far", "; an agent may still deliver the content",
+    [FILE_PENDING] = { "missing so far",
+                       "; an agent may still deliver the content, or winnow resume "
+                       "store it.",
                        false },
     [FILE_REMOVED] = { "gone", "; removed from the home in the meantime", false },
 };
@@ -374,7 +376,8 @@ static enum err_code check_files(struct verifier *verifier,
         if (++verifier->counts[state] <= NAMED_MAX && state < ARRAY_LEN(findings)) {
             strbuf_addf(&verifier->names[state], "%s%s (%.12s)",
                         verifier->counts[state] > 1 ? ", " : "", file->name,
-                        file->hash.hex);
+                        hash_is_provisional(file->hash.hex) ? "staged"
+                                                            : file->hash.hex);
         }
     }
     files_fini(verifier);

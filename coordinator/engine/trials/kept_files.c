@@ -38,7 +38,8 @@ static uint32_t trials_kept(const struct sweep *sweep)
 
 struct ranking_draft {
     VEC(struct keep_entry) trials;
-    size_t first, leaders; /* of the sweep that is being added */
+    const struct artifact_rule *rule; /* NULL: for `keep_files` */
+    size_t first, leaders;            /* of the sweep that is being added */
 };
 
 static bool has_open_repeats(const struct trial *trial)
@@ -67,7 +68,8 @@ static void add_trial(struct ranking_draft *ranking,
 static void add_leaders(struct ranking_draft *ranking, const struct sweep *sweep)
 {
     bool are_equal = sweep->spec->more_len > 0 || sweep->spec->no_objective;
-    uint32_t kept = trials_kept(sweep);
+    uint32_t kept =
+        ranking->rule != NULL ? ranking->rule->keep_len : trials_kept(sweep);
     AUTO_FREE struct trial **best = keep_best_now(sweep, &ranking->leaders);
     ranking->first = ranking->trials.len;
     for (size_t i = 0; i < ranking->leaders; i++) {
@@ -93,7 +95,7 @@ static void add_unless_leader(struct ranking_draft *ranking, const struct trial 
 
 static void add_sweep(struct ranking_draft *ranking, const struct sweep *sweep)
 {
-    if (trials_kept(sweep) > 0) {
+    if (ranking->rule != NULL || trials_kept(sweep) > 0) {
         add_leaders(ranking, sweep);
         for (size_t i = 0; i < sweep->trials.len; i++) {
             add_unless_leader(ranking, sweep->trials.ptr[i]);
@@ -110,7 +112,8 @@ static void emit_ranking(struct engine *engine,
 {
     reason.trials = ranking->trials.ptr;
     reason.len = ranking->trials.len;
-    reason.size = sweep->spec->keep_files.bytes;
+    reason.size = ranking->rule != NULL ? UINT64_MAX : sweep->spec->keep_files.bytes;
+    reason.pattern = ranking->rule != NULL ? ranking->rule->path : NULL;
     struct record record = { .kind = REC_FILES_RANKED,
                              .key.sweep = sweep->key,
                              .as.files_ranked = reason };
@@ -120,22 +123,44 @@ static void emit_ranking(struct engine *engine,
     vec_fini(&ranking->trials);
 }
 
-void kept_files_review(struct engine *engine,
-                       const struct sweep *sweep,
-                       uint64_t run,
-                       uint64_t shortage,
-                       struct effects *effects)
+static void review_rule(struct engine *engine,
+                        const struct sweep *sweep,
+                        const struct artifact_rule *rule,
+                        struct keep_ranking reason,
+                        struct effects *effects)
 {
-    struct ranking_draft ranking = { .first = 0 };
+    struct ranking_draft ranking = { .rule = rule };
+    const struct cells *matrix = reason.shortage > 0 ? sweep->matrix : NULL;
     add_sweep(&ranking, sweep);
-    for (size_t i = 0;
-         shortage > 0 && sweep->matrix != NULL && i < sweep->matrix->all.len; i++) {
-        if (sweep->matrix->all.ptr[i] != sweep) {
-            add_sweep(&ranking, sweep->matrix->all.ptr[i]);
+    for (size_t i = 0; matrix != NULL && i < matrix->all.len; i++) {
+        if (matrix->all.ptr[i] != sweep) {
+            add_sweep(&ranking, matrix->all.ptr[i]);
         }
     }
-    emit_ranking(engine, sweep, &ranking,
-                 (struct keep_ranking){ .run = run, .shortage = shortage }, effects);
+    emit_ranking(engine, sweep, &ranking, reason, effects);
+}
+
+void kept_files_review(struct engine *engine,
+                       const struct sweep *sweep,
+                       struct effects *effects)
+{
+    review_rule(engine, sweep, NULL, (struct keep_ranking){ .run = 0 }, effects);
+}
+
+static void review_all_rules(struct engine *engine,
+                             const struct sweep *sweep,
+                             uint64_t run,
+                             uint64_t shortage,
+                             struct effects *effects)
+{
+    const struct keep_ranking reason = { .run = run, .shortage = shortage };
+    review_rule(engine, sweep, NULL, reason, effects);
+    for (size_t i = 0; i < sweep->spec->artifacts_len; i++) {
+        const struct artifact_rule rule = keep_rule_at(sweep, i);
+        if (rule_ranks_files(&rule)) {
+            review_rule(engine, sweep, &rule, reason, effects);
+        }
+    }
 }
 
 /* The first run has the trial's files. */
@@ -206,6 +231,22 @@ void keep_forward_warnings(struct engine *engine,
     }
 }
 
+/* How many trials of a sweep will keep files of that size, at least. */
+static uint64_t expected_keepers(const struct sweep *sweep,
+                                 const struct ev_files *files)
+{
+    uint64_t kept = sweep->trials_total > 0 ? sweep->trials_total : ARTIFACT_KEEP_MAX;
+    if (files->kept_bytes > files->bytes / 2) {
+        kept = sweep->spec->keep_files.bytes / files->kept_bytes;
+        return kept == 0 ? 1 : kept < trials_kept(sweep) ? kept : trials_kept(sweep);
+    }
+    for (size_t i = 0; i < sweep->spec->artifacts_len; i++) {
+        const struct artifact_rule rule = keep_rule_at(sweep, i);
+        kept = rule.keep == KEEP_BEST && rule.keep_len < kept ? rule.keep_len : kept;
+    }
+    return kept;
+}
+
 /* Once for a sweep or matrix, assuming that all trials write as much as this one. */
 static void warn_if_too_large(struct sweep *sweep,
                               const struct ev_files *files,
@@ -218,9 +259,7 @@ static void warn_if_too_large(struct sweep *sweep,
         return;
     }
     first->has_size_forecast = true;
-    uint64_t kept = sweep->spec->keep_files.bytes / files->bytes;
-    kept = kept > 0 ? kept : 1;
-    kept = kept < trials_kept(sweep) ? kept : trials_kept(sweep);
+    uint64_t kept = expected_keepers(sweep, files);
     uint64_t further = 0; /* trials that will keep files */
     for (size_t i = 0; i < (matrix != NULL ? matrix->all.len : 1); i++) {
         const struct sweep *cell = matrix != NULL ? matrix->all.ptr[i] : sweep;
@@ -241,9 +280,8 @@ static void warn_if_too_large(struct sweep *sweep,
     num_format_size_about(room, sizes[2]);
     engine_warn(
         effects, sweep->holder,
-        mem_printf("the files of this %s will not fit: a trial wrote %s, so the best "
-                   "trials need %s more, but %s has %s free. Worse trials will lose "
-                   "their large files first",
+        mem_printf("the files of this %s will not fit: a trial wrote %s, so those that "
+                   "it keeps need %s more, but %s has %s free",
                    matrix != NULL ? "matrix" : "sweep", sizes[0], sizes[1],
                    room == files->disk_free ? "the home's disk" : "--artifact-quota",
                    sizes[2]));
@@ -272,7 +310,7 @@ void engine_on_files(struct engine *engine,
         return;
     }
     sweep->writes_to_home_disk |= files->is_on_home_disk;
-    kept_files_review(engine, sweep, files->run, files->shortage, effects);
+    review_all_rules(engine, sweep, files->run, files->shortage, effects);
     if (files->refusal != NULL) {
         warn_of_refusal(sweep, files, effects);
     }
@@ -282,7 +320,7 @@ void engine_on_files(struct engine *engine,
                      || (sweep->matrix != NULL && !cells_are_at_rest(sweep->matrix));
     uint64_t needed = files->bytes * (sweep->occupying > 0 ? sweep->occupying : 1);
     if (sweep->writes_to_home_disk && continues && needed > files->disk_free) {
-        kept_files_review(engine, sweep, 0, needed - files->disk_free, effects);
+        review_all_rules(engine, sweep, 0, needed - files->disk_free, effects);
     }
 }
 
@@ -294,7 +332,7 @@ void kept_files_disk_full(struct engine *engine,
 {
     struct sweep *sweep = trial->sweep;
     if (sweep->writes_to_home_disk) {
-        kept_files_review(engine, sweep, 0, UINT64_MAX, effects);
+        review_all_rules(engine, sweep, 0, UINT64_MAX, effects);
     }
     /* The trial probably fills the disk itself, so further attempts would be wasted. */
     if (is_again && trial->state == TRIAL_QUEUED && sweep->state == SWEEP_RUNNING) {

@@ -13,6 +13,7 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "core/output_names.h"
 
 /* ---- of one objective ---- */
 
@@ -167,6 +168,11 @@ struct keeping {
     struct effects *effects;
 };
 
+bool rule_ranks_files(const struct artifact_rule *rule)
+{
+    return rule->keep == KEEP_BEST && strcmp(rule->path, OUTPUTS_PATTERN) != 0;
+}
+
 static void drop(const struct keeping *keeping, const struct trial *trial)
 {
     const struct artifact_rule *rule = keeping->rule;
@@ -182,6 +188,9 @@ static void drop(const struct keeping *keeping, const struct trial *trial)
                              .cause = cause };
     record.as.artifacts_dropped.path = rule->path;
     record.as.artifacts_dropped.keep = best ? 0 : rule->keep_len;
+    if (rule_ranks_files(rule) && trial->of == NULL && trial->sweep->best != NULL) {
+        record.as.artifacts_dropped.successor = trial->sweep->best->run_key;
+    }
     engine_emit(keeping->engine, keeping->effects, &record);
 }
 
@@ -244,7 +253,7 @@ static void drop_beaten(const struct keeping *keeping, const struct trial *trial
     }
 }
 
-static struct artifact_rule rule_at(const struct sweep *sweep, size_t i)
+struct artifact_rule keep_rule_at(const struct sweep *sweep, size_t i)
 {
     const struct sweep_spec *spec = sweep->spec;
     struct artifact_rule rule = spec->artifacts[i];
@@ -267,7 +276,7 @@ void keep_decide(struct engine *engine,
         kept_files_trial_ended(engine, trial, effects);
     }
     for (size_t i = 0; i < spec->artifacts_len && over; i++) {
-        const struct artifact_rule rule = rule_at(trial->sweep, i);
+        const struct artifact_rule rule = keep_rule_at(trial->sweep, i);
         const struct keeping keeping = { engine, &rule, effects };
         if (keeping.rule->keep == KEEP_LAST) {
             drop(&keeping, trial);
@@ -310,10 +319,10 @@ void keep_decide_again(struct engine *engine,
     AUTO_FREE struct trial **now = keep_best_now(sweep, &now_len);
     if (len != now_len
         || (len > 0 && memcmp(before, now, len * sizeof(struct trial *)) != 0)) {
-        kept_files_review(engine, sweep, 0, 0, effects);
+        kept_files_review(engine, sweep, effects);
     }
     for (size_t i = 0; i < sweep->spec->artifacts_len; i++) {
-        const struct artifact_rule rule = rule_at(sweep, i);
+        const struct artifact_rule rule = keep_rule_at(sweep, i);
         const struct keeping keeping = { engine, &rule, effects };
         size_t most = keeping.rule->keep == KEEP_BEST ? keeping.rule->keep_len : 0;
         for (size_t k = 0; k < len && k < most; k++) {

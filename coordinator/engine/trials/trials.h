@@ -311,6 +311,10 @@ void keep_decide_again(struct engine *engine,
                        struct trial *const *before,
                        size_t len,
                        struct effects *effects);
+/* The i-th rule of `artifacts` as it applies. */
+struct artifact_rule keep_rule_at(const struct sweep *sweep, size_t i);
+/* Whether REC_FILES_RANKED covers its files. */
+bool rule_ranks_files(const struct artifact_rule *rule);
 /* An attempt or a trial ended: drops files that the sweep's rules do not keep. */
 void keep_decide(struct engine *engine,
                  const struct trial *trial,
@@ -323,12 +327,9 @@ bool keeps_checkpoints(const struct sweep_spec *spec);
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects);
-/* Checks the files of all trials; `run` and `shortage` are as in struct keep_ranking.
- */
+/* Checks the files of all trials. */
 void kept_files_review(struct engine *engine,
                        const struct sweep *sweep,
-                       uint64_t run,
-                       uint64_t shortage,
                        struct effects *effects);
 /* A trial has failed for lack of space, so the runners-up make room for its retry. The
  * second time, the sweep pauses. */

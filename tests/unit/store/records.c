@@ -282,7 +282,8 @@ struct record *add_dropped(struct records *records,
     struct record record = { .kind = REC_ARTIFACTS_DROPPED,
                              .key = key,
                              .run_key = run };
-    record.as.artifacts_dropped = (struct rec_artifacts_dropped){ path, keep };
+    record.as.artifacts_dropped =
+        (struct rec_artifacts_dropped){ .path = path, .keep = keep };
     return add(records, &record);
 }
 
