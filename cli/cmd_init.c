@@ -252,6 +252,12 @@ static enum err_code run_draft(struct init *init, struct err *err)
 /* Runs the draft, and again if the trial pointed to another source of metrics. */
 static enum err_code verify(struct init *init, struct err *err)
 {
+    if (init->draft.too_large != NULL) {
+        init->input.isolation = ISOLATION_ALONE;
+        if (redraft(init, err) != ERR_OK) {
+            return err->code;
+        }
+    }
     init->input.reports = init->reports = json_array();
     init->input.writes = outside_writes_create();
     do {

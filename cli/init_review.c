@@ -209,6 +209,14 @@ static size_t show_isolation(const struct review *review)
                : draft->is_alone
                    ? "trials run one at a time, in copies for the config file"
                    : "each trial runs in its own copy of the project");
+    if (draft->shared_file == NULL && draft->too_large != NULL) {
+        print_line(review, "       '%s' has too many files for a copy.",
+                   draft->too_large);
+        print_line(
+            review,
+            "       To isolate trials, move it out of the project and link to it.");
+        return 2;
+    }
     if (draft->shared_file == NULL) {
         return 0;
     }

@@ -43,7 +43,7 @@ target_link_libraries(points PUBLIC client analysis PRIVATE PkgConfig::zlib)
 
 # Drafts sweep files from a program's --help and source, and from other tools' files.
 add_module(infer init convert)
-target_link_libraries(infer PUBLIC core base_sys packages samplers pruners)
+target_link_libraries(infer PUBLIC core base_sys packages samplers pruners PRIVATE agent)
 
 # Loads a sweep file and its project, checks them, and submits them.
 add_module(project project follow_up)

@@ -12,6 +12,7 @@
 #include "cli/local_run.h"
 #include "cli/try/try_run.h"
 #include "cli/try/try_text.h"
+#include "client/init/init.h"
 #include "core/spec/spec_set.h"
 
 static enum err_code
@@ -75,13 +76,8 @@ enum err_code try_draft(const char *text,
         && *report_out != NULL) {
         json_put_bool(*report_out, "interrupted", true);
     }
-    enum err_code code =
-        backup_restore(backup, json_object_get(writes, "replaced"), err);
-    if (fsx_exists(backup)) {
-        output_say("earlier versions of files that the trial changed are in '%s'",
-                   backup);
-    }
-    if (code != ERR_OK) {
+    if (backup_restore(backup, json_object_get(writes, "replaced"), output_say, err)
+        != ERR_OK) {
         return err->code;
     }
     return *report_out != NULL

@@ -2,14 +2,12 @@
 /* try_run.c – runs one point of a sweep in a temporary home, and reports on it. */
 #include "cli/try/try_run.h"
 
-#include <errno.h>
-#include <stdlib.h>
-
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/local_run.h"
+#include "client/init/init.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
 #include "core/metric_name.h"
@@ -62,14 +60,9 @@ static enum err_code make_file(struct try_run *run, const double *x, struct err 
 
 static enum err_code make_home(struct try_run *run, struct err *err)
 {
-    /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
-    const char *tmp = getenv("TMPDIR");
-    AUTO_FREE char *home =
-        fsx_path_join(tmp != NULL && tmp[0] == '/' ? tmp : "/tmp", "winnow-try-XXXXXX");
-    if (mkdtemp(home) == NULL) {
-        return err_set_errno(err, errno, "cannot create the directory '%s'", home);
+    if (try_directory_create(&run->home, err) != ERR_OK) {
+        return err->code;
     }
-    run->home = mem_take(&home);
     saved_files_watch(run->files, run->sweep->writes, run->home);
     return option_reads_watch(run->home, err);
 }
@@ -139,9 +132,10 @@ static int run_trial(struct try_run *run, struct err *err)
         .workers.observer = saved_files_observer(run->files),
         .sweep_id_out = &run->sweep_id,
     };
-    /* As in `run`, a project from git or an archive, or a part of one, is packaged. */
+    /* As in `run`, a frozen or fetched project, or a part of one, is packaged. */
     run->single.is_local = true;
-    bool packs = run->single.project.scratch != NULL || run->spec->code_len > 0;
+    bool packs = run->single.project.scratch != NULL || run->spec->code_len > 0
+                 || run->spec->project.freeze;
     if (bring_inputs(run, blobs, err) != ERR_OK
         || (packs
             && project_pack(&run->single, run->spec, blobs, NULL, &sent, err)

@@ -202,6 +202,7 @@ enum err_code convert_sweep(const struct convert_request *request,
     if (c.refused) {
         return request->path != NULL ? err_wrap(err, "%s", request->path) : err->code;
     }
+    draft_add_project(&c.draft, text_or(c.project_keys, ""), true);
     report_warnings(&c, warn);
     draft_print(&c.draft, out);
     return ERR_OK;

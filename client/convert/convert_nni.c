@@ -320,9 +320,8 @@ static void add_project(struct nni *n)
     const char *directory =
         node_text(setting(n, "trialCodeDirectory", "trial.codeDir"), ".");
     if (strcmp(directory, ".") != 0 && strcmp(directory, "./") != 0) {
-        struct draft_row row = { .name = "project", .note = "" };
-        row.value = draft_keep(n->draft, "{path: %s}", draft_text(n->draft, directory));
-        vec_push(&n->draft->before_command, row);
+        n->c->project_keys =
+            draft_keep(n->draft, "path: %s, ", draft_text(n->draft, directory));
     }
     const char *service =
         node_text(node_get(node_get(n->config, "trainingService"), "platform"),

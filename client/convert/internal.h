@@ -24,8 +24,9 @@ struct conversion {
     VEC(const char *) warnings;
     VEC(struct converted_objective) objectives; /* as the source has them */
     const char *warned;                         /* the subject of the last warning */
-    const char *note; /* its text, which is repeated next to that parameter */
-    bool grid;        /* the sweep is a grid search */
+    const char *note;         /* its text, which is repeated next to that parameter */
+    const char *project_keys; /* for draft_add_project; may be NULL */
+    bool grid;                /* the sweep is a grid search */
     bool refused;
     struct err *err; /* the first refusal */
 };

@@ -144,6 +144,22 @@ void draft_add_key(struct draft *draft,
     vec_push(&draft->after_space, row);
 }
 
+void draft_add_project(struct draft *draft, const char *keys, bool is_isolated)
+{
+    /* With a package, a pool's agents would not run trials in place. */
+    const char *mode = is_isolated ? "freeze: true" : "copy: false, package: false";
+    struct draft_row row = {
+        .name = "project",
+        .value = draft_keep(draft, "{%s%s}", keys, mode),
+        .note = is_isolated ? "edits do not affect a running sweep" : "",
+    };
+    vec_push(&draft->before_command, row);
+    if (is_isolated) {
+        draft_add_key(draft, "keep_files", "true",
+                      "trials run in copies; the best five keep their files");
+    }
+}
+
 /* ---- the command ---- */
 
 void draft_add_template(struct draft *draft, const char *word)

@@ -253,7 +253,7 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
     draft_set_name(&init->draft, strcmp(entry, "main") == 0 ? real : entry);
     init->top = draft_keep(&init->draft, "%s", directory);
     project_draft(
-        init, draft_keep(&init->draft, ", entry: %s", draft_text(&init->draft, entry)));
+        init, draft_keep(&init->draft, "entry: %s, ", draft_text(&init->draft, entry)));
     return entry_draft(init, err);
 }
 
@@ -361,10 +361,6 @@ static void draft_rest(struct inference *init)
                                        file, file));
     objective_draft(init);
     observed_experiment(init);
-    if (!init->result->is_in_place) {
-        draft_add_key(draft, "keep_files", "true",
-                      "trials run in copies; the best five keep their files");
-    }
     if (!has_no_curve) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
@@ -381,7 +377,7 @@ static enum err_code draft_here(struct inference *init, struct err *err)
     }
     /* The user typed a command for the present environment, not for an MLproject's. */
     char *AUTO_FREE mlproject = find_mlproject(".");
-    project_draft(init, mlproject != NULL ? ", env: system" : "");
+    project_draft(init, mlproject != NULL ? "env: system, " : "");
     return ERR_OK;
 }
 
@@ -419,6 +415,7 @@ void infer_result_fini(struct infer_result *result)
     mem_free(result->searched);
     sweep_spec_destroy(result->spec);
     mem_free(result->shared_file);
+    mem_free(result->too_large);
     json_decref(result->settings);
     json_decref(result->metrics);
     *result = (struct infer_result){ .text = NULL };

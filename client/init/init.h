@@ -82,6 +82,8 @@ void draft_add_key(struct draft *draft,
                    const char *name,
                    const char *value,
                    const char *note);
+/* Adds `project`, and `keep_files` for isolated trials. Each of `keys` ends in ", ". */
+void draft_add_project(struct draft *draft, const char *keys, bool is_isolated);
 
 /* Appends the file. */
 void draft_print(const struct draft *draft, struct strbuf *out);
@@ -327,6 +329,7 @@ struct infer_result {
     /* By flag: {name, rank, range, default, note, guess, unreachable}. */
     json_t *settings;
     char *shared_file; /* that trials would write even from copies; NULL: none */
+    char *too_large;   /* a directory that copies could only link to; NULL: none */
     bool is_alone, is_in_place; /* how trials run */
     bool max;
     bool is_metric_known, is_goal_known; /* or else guessed */
@@ -345,6 +348,21 @@ enum err_code infer_sweep_file(struct infer_input input,
                                struct infer_result *result,
                                struct err *err) MUST_USE;
 
+/* ---- backup.c: directories that hold users' files at DIRECTORY/REAL_PATH. `paths` is
+ * an object whose keys are real paths. *dir_out is absolute and owned. */
+
+enum err_code backup_create(char **dir_out, struct err *err) MUST_USE;
+/* Creates one with copies of these files. */
+enum err_code backup_save(json_t *paths, char **dir_out, struct err *err) MUST_USE;
+/* Moves the files back, and adds them to `paths`. Removes the directory, or warns
+ * that it still has the only copy of something. */
+enum err_code
+backup_restore(const char *dir, json_t *paths, warn_fn *warn, struct err *err) MUST_USE;
+
+/* ---- probe_copy.c: creates a temporary directory in which to try a program. */
+
+enum err_code try_directory_create(char **dir_out, struct err *err) MUST_USE;
+
 /* ---- program.c: runs a program with --help, and finds its source. Blocking. */
 
 /* The user's command. The first `len` words start the program; the rest are its
@@ -355,6 +373,10 @@ struct program {
     json_t *outputs; /* an object that remembers what its runs printed; may be NULL */
     const char *const *environment; /* NAME=VALUE, for its runs */
     size_t environment_len;
+    /* The project, in a copy of which it is started, and the current directory below
+     * that. Without `top`, probes must only read the program. */
+    const char *top, *workdir;
+    warn_fn *warn; /* needed with `top` */
 };
 
 /* How many words of a command run its program: 3 of `python -u train.py --lr 1`, 1 of

@@ -23,6 +23,16 @@ static int64_t timeout_ms(const struct inference *init)
                                                                      : HELP_MS;
 }
 
+/* For the probes that execute the user's code. */
+static struct program isolated_program(const struct inference *init)
+{
+    struct program program = init->program;
+    program.top = init->top;
+    program.workdir = init->workdir;
+    program.warn = init->warn;
+    return program;
+}
+
 static enum err_code run(struct inference *init,
                          bool bare,
                          const char *word,
@@ -35,8 +45,9 @@ static enum err_code run(struct inference *init,
         .narrow = str_contains(strbuf_str(&init->source), "tyro."),
         .timeout_ms = timeout_ms(init),
     };
+    const struct program program = isolated_program(init);
     strbuf_reset(out);
-    return program_help(&init->program, &request, out, err);
+    return program_help(&program, &request, out, err);
 }
 
 enum err_code inspect_with(struct inference *init,
@@ -198,7 +209,8 @@ static bool read_live_parser(struct inference *init)
         || !python_is_interpreter(init->program.words[0])) {
         return false;
     }
-    if (program_parser(&init->program, &parser, &ignored) == ERR_TIMEOUT) {
+    const struct program program = isolated_program(init);
+    if (program_parser(&program, &parser, &ignored) == ERR_TIMEOUT) {
         read_declarations(init);
         warn_no_help(init, ERR_TIMEOUT, STR_LIT(""), fallback_of(init));
         return true;

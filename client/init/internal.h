@@ -159,7 +159,7 @@ void outputs_separate(struct inference *init);
 
 /* project_draft.c: sets `top` and `workdir` for the current directory. */
 enum err_code project_draft_locate(struct inference *init, struct err *err) MUST_USE;
-/* Decides how trials run, and adds `project`. Each of `more_keys` begins with ", ". */
+/* Decides how trials run, and adds `project`. Each of `more_keys` ends in ", ". */
 void project_draft(struct inference *init, const char *more_keys);
 
 /* objective_draft.c: writes the objective and the metric source that reports it. */
@@ -267,6 +267,13 @@ bool meaning_is_same(const struct setting *a, const struct setting *b);
 #define PROBE_TIMEOUT_MS 120000
 /* A program that trains instead of printing its help must not fill the disk. */
 #define HELP_FILE_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
+
+/* probe_copy.c: as command_run, but in a working copy. Restores the files that the
+ * command replaces outside it. `command.environment` must not be NULL. */
+enum err_code probe_in_copy(const struct program *program,
+                            struct command command,
+                            struct strbuf *output,
+                            struct err *err) MUST_USE;
 
 /* As command_run, but a command that the program's `outputs` has is not run again. */
 enum err_code probe_command(const struct program *program,

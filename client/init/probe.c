@@ -30,7 +30,8 @@ static enum err_code run_in_environment(const struct program *program,
     }
     vec_push(&environment, NULL);
     command.environment = environment.ptr;
-    return command_run(&command, output, err);
+    return program->top != NULL ? probe_in_copy(program, command, output, err)
+                                : command_run(&command, output, err);
 }
 
 enum err_code probe_command(const struct program *program,

@@ -5,9 +5,11 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "agent/process/copy_plan.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "core/spec/sweep_spec.h"
+#include "package/package.h"
 
 /* Whether the word starts `FILE` or `-m MODULE`. A launcher such as `-m
  * torch.distributed.run` is part of PYTHON. */
@@ -110,6 +112,50 @@ enum err_code script_check(const struct command_template *command,
     return err_set(err, ERR_INVALID, "%s: %s", file, json_str(result, "bad_name"));
 }
 
+/* `step` is "plan" or "write"; see source_copy.py. */
+static enum err_code run_copy_step(const char *const *arguments,
+                                   const char *step,
+                                   json_t **out,
+                                   struct err *err)
+{
+    char python[] = "python3";
+    char *words[] = { python, NULL };
+    const struct program program = { .words = words, .len = 1 };
+    if (probe_run(&program, arguments, str_from(step), out, err) != ERR_OK) {
+        return err->code;
+    }
+    const char *error = json_str(*out, "error");
+    return error == NULL ? ERR_OK : err_set(err, ERR_STATE, "%s", error);
+}
+
+/* Copies `root` to `path` so that `files` are not links, and adds `linked`. */
+static enum err_code copy_directory(json_t *copy, struct err *err)
+{
+    AUTO_VEC VEC(char *) files = { 0 };
+    for (size_t i = 0; facts_item(copy, "files", i) != NULL; i++) {
+        vec_push(&files, unconst(facts_item(copy, "files", i)));
+    }
+    const struct sweep_spec spec = { .project = { .writes = files.ptr,
+                                                  .writes_len = files.len } };
+    const struct copy_source source = { .spec = &spec,
+                                        .directory = json_text(copy, "root") };
+    CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = { 0 } };
+    AUTO_STRBUF struct strbuf linked = STRBUF_INIT(YAML_BYTES_MAX);
+    if (work_copy_export(&source, json_text(copy, "path"), &plan, err) != ERR_OK) {
+        return err->code;
+    }
+    for (size_t i = 0; i < plan.entries.len; i++) {
+        const struct copy_entry *entry = plan.entries.ptr[i];
+        if (entry->kind == COPY_LINK && entry->source[0] == '/'
+            && !text_has_head(entry->path, ".git", '/')
+            && !entry_is_environment(entry->source) && !entry_is_home(entry->source)) {
+            strbuf_addf(&linked, "%s%s", linked.len > 0 ? ", " : "", entry->path);
+        }
+    }
+    json_put(copy, "linked", json_utf8(strbuf_cstr(&linked)));
+    return ERR_OK;
+}
+
 enum err_code script_copy(const json_t *sweep,
                           const json_t *trial,
                           const char *path,
@@ -135,12 +181,11 @@ enum err_code script_copy(const json_t *sweep,
                                       text_or(project.path, "."),
                                       text_or(project.workdir, "."),
                                       NULL };
-    char python[] = "python3";
-    char *words[] = { python, NULL };
-    const struct program program = { .words = words, .len = 1 };
-    if (probe_run(&program, arguments, STR_LIT(""), out, err) != ERR_OK) {
+    AUTO_JSON json_t *written = NULL;
+    if (run_copy_step(arguments, "plan", out, err) != ERR_OK
+        || (fsx_is_dir(json_text(*out, "root"))
+            && copy_directory(*out, err) != ERR_OK)) {
         return err->code;
     }
-    const char *error = json_str(*out, "error");
-    return error == NULL ? ERR_OK : err_set(err, ERR_STATE, "%s", error);
+    return run_copy_step(arguments, "write", &written, err);
 }

@@ -13,16 +13,6 @@
 #include "client/points/curves_file.h"
 #include "core/spec/sweep_spec.h"
 
-/* ---- backup.c: directories that hold users' files at DIRECTORY/REAL_PATH. `paths` is
- * an object whose keys are real paths. *dir_out is absolute and owned. */
-
-enum err_code backup_create(char **dir_out, struct err *err) MUST_USE;
-/* Creates one with copies of these files. */
-enum err_code backup_save(json_t *paths, char **dir_out, struct err *err) MUST_USE;
-/* Moves the files back, and adds them to `paths`. Removes the directory, unless it
- * still has the only copy of something. */
-enum err_code backup_restore(const char *dir, json_t *paths, struct err *err) MUST_USE;
-
 /* ---- contest.c: compares pruners by replaying recorded learning curves. */
 
 /* How the next training is chosen. */

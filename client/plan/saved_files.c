@@ -127,11 +127,12 @@ struct search {
     enum pass pass;
 };
 
+/* Without the ctime, which changes when a working copy makes a hard link. */
 static char *stamp_of(const struct stat *status)
 {
     return mem_printf("%llu %lld %lld.%ld", (unsigned long long)status->st_ino,
-                      (long long)status->st_size, (long long)status->st_ctim.tv_sec,
-                      status->st_ctim.tv_nsec);
+                      (long long)status->st_size, (long long)status->st_mtim.tv_sec,
+                      status->st_mtim.tv_nsec);
 }
 
 static void collect_file(struct search *search, const char *path)

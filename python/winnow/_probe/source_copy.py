@@ -1,5 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Copies a script, notebook or project with a trial's values (`winnow best --source`)."""
+"""Puts a trial's values into a copy of its code (`winnow best --source`).
+
+Standard input names the step. "plan" returns the `root` to copy, its new `path`, and the `files`
+that must not be links. The caller copies a directory, and "write" then replaces those files.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +15,6 @@ import json
 import os
 import re
 import shlex
-import shutil
 import site
 import sys
 import tokenize
@@ -20,8 +23,6 @@ from typing import Any, Iterator
 
 from . import constants, keywords, notebook
 from .constants import Edit, Place, span
-
-SAVED_MODEL = r"\.(pth?|ckpt|pkl|joblib|keras|h5|safetensors|onnx)$|\.pth\.|/checkpoints?/"
 
 
 def plain_edits(imported: dict[str, list[str]], text: str, tree: ast.AST,
@@ -94,36 +95,13 @@ def changed_files(script: Path, values: dict[str, str]) -> dict[Path, bytes]:
     return {Path(file): encode_like(Path(file), new) for file, new in texts.items()}
 
 
-def is_large(path: Path) -> bool:
-    """By the limits of working copies."""
-    if path.is_dir():
-        return any(itertools.islice(path.rglob("*"), 1000, None))
-    return path.stat().st_size > (1 << 30 if re.search(SAVED_MODEL, str(path)) else 16 << 20)
-
-
-def write_tree(source: Path, target: Path, files: dict[Path, bytes],
-               parents: dict[Path, Path]) -> list[str]:
-    """Returns the data that is only linked. `parents` maps directories to their copies."""
-    real, linked = Path(os.path.realpath(source)), []
-    is_needed = any(source in path.parents for path in files)
-    if source in files:
-        with open(target, "xb") as file:
-            file.write(files[source])
-    elif real in parents.values() or not os.access(source, os.R_OK):
-        pass  # the copy itself, or a broken link
-    elif not is_needed and (real in parents or (source / "bin/python").exists()):
-        target.symlink_to(os.path.relpath(parents.get(real, source), target.parent))
-    elif not is_needed and is_large(source):
-        target.symlink_to(os.path.relpath(source, target.parent))
-        linked.append(os.path.relpath(source))
-    elif source.is_dir():
-        target.mkdir()
-        for entry in source.iterdir():
-            if entry.name not in ("__pycache__", ".git", ".winnow"):
-                linked += write_tree(entry, target / entry.name, files, {**parents, real: target})
-    elif source.is_file():
-        shutil.copy2(source, target)
-    return linked
+def write_files(target: Path, files: dict[str, bytes]) -> None:
+    for name, content in files.items():
+        path = (target / name).resolve()
+        if target not in (path, *path.parents):
+            raise ValueError(f"'{name}' is a link that leaves the copy")
+        path.unlink(missing_ok=True)  # it may be read-only
+        path.write_bytes(content)
 
 
 def import_roots(root: Path, command: str) -> list[Path]:
@@ -147,16 +125,13 @@ def python_path(directories: list[Path]) -> str:
 
 
 def copy_project(command: str, target: Path, root: Path, config: str) -> dict[str, Any]:
-    """Leaves the place of `config` free for the caller."""
+    """Leaves `config` empty, for the caller to fill."""
     if config.startswith(("/", "../")) or not (root / config).is_file():
         raise ValueError(f"'{config}' is not a file in the project")
-    target.parent.mkdir(parents=True, exist_ok=True)
-    linked = write_tree(root, target, {root / config: b""}, {})
-    (target / config).unlink()
     if roots := import_roots(root, command):  # the original's modules would read its config
         command = f"export {python_path([target / place for place in roots])} && {command}"
     return {"path": str(target), "command": f"(cd {shlex.quote(str(target))} && {command})",
-            "config": str(target / config), "linked": ", ".join(linked)}
+            "config": str(target / config), "root": str(root), "files": {config: b""}}
 
 
 def find_script(words: list[str]) -> tuple[int, Path]:
@@ -185,8 +160,8 @@ def copy(command: str, target: Path, start: float) -> dict[str, Any]:
     root = Path.cwd() if words[at] == "-m" else script.parent if len(changed) > 1 else script
     if root == script and target.suffix != script.suffix:
         target = target.with_name(target.name + script.suffix)
-    target.parent.mkdir(parents=True, exist_ok=True)
-    linked = write_tree(root, target, files, {})
+    inside = {str(path.relative_to(root)): content for path, content in files.items()
+              if path in changed or root in path.parents}
     new, where = target / script.relative_to(root), Path.cwd()
     if words[at] == "-m":
         where = target
@@ -202,7 +177,7 @@ def copy(command: str, target: Path, start: float) -> dict[str, Any]:
         program = os.path.abspath(words[0]) if "/" in words[0] else words[0]
         words[:1] = ["env", "-C", os.path.relpath(where), program]
     return {"path": str(target), "command": head + shlex.join(words),
-            "linked": ", ".join(linked), "changed":
+            "root": str(root), "files": inside, "changed":
             next((os.path.relpath(path) for path in files if path.stat().st_mtime > start), None)}
 
 
@@ -213,11 +188,17 @@ def main(arguments: list[str]) -> dict[str, Any]:
     try:
         os.chdir(top if top.is_dir() else ".")  # it may be on another machine
         if config:
-            return copy_project(command, target, Path.cwd(),
+            plan = copy_project(command, target, Path.cwd(),
                                 os.path.normpath(Path(workdir, config)))
-        os.chdir(workdir)
-        return copy(command, target, int(start_ms) / 1000)
-    except FileExistsError as error:
-        return {"error": f"'{error.filename}' already exists; choose another path"}
+        else:
+            os.chdir(workdir)
+            plan = copy(command, target, int(start_ms) / 1000)
+        if sys.stdin.read() == "write":
+            write_files(Path(plan["path"]), plan["files"])
+        elif os.path.lexists(plan["path"]):
+            return {"error": f"'{plan['path']}' already exists; choose another path"}
+        else:
+            target.parent.mkdir(parents=True, exist_ok=True)
+        return {**plan, "files": list(plan["files"])}
     except (OSError, SyntaxError, ValueError, constants.BadName) as error:
         return {"error": f"cannot copy the source: {error}"}

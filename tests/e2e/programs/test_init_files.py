@@ -72,10 +72,35 @@ def cell(name: str, code: str, out: str, others: int, how: str) -> Callable[[Any
     return check
 
 
+def help_runs_in_a_copy(lab: Any) -> None:
+    model = prepare(lab, SAVE, "../../out")
+    lab.write("repo/src/train.py", """import os
+for path in "last.pt", "new.pt", "../../out/model.pt":
+    os.system("echo new >" + path)
+""" + PYTHON.replace("default=0.01", "default=0.01, help='in ' + os.getcwd()") + SAVE)
+    process = lab.start("init", "python3", "train.py", within=("env", "-C", "repo/src"))
+    equal(process.wait(), 0, process.err())
+    equal([model.read_text(), lab.read("repo/src/last.pt")], ["earlier"] * 2)
+    equal(sorted(path.name for path in pathlib.Path(lab.path("repo/src")).iterdir()),
+          ["last.pt", "sweep.yaml", "train.py", "train.sh"])
+    text = lab.read("repo/src/sweep.yaml")
+    assert "freeze: true" in text and "winnow-try" not in text, text
+
+
+def installed_packages_stay(lab: Any) -> None:
+    files = ["env/bin/tool", "user/lib/python3.12/site-packages/tool.py"]
+    paths = [lab.write(name, "old") for name in files]
+    lab.write("env/pyvenv.cfg", "")
+    prepare(lab, f"for path in {paths}: open(path, 'w').write('new')\n" + SAVE, "../out")
+    init(lab, "python3", "train.py")
+    equal([lab.read(name) for name in files], ["new"] * 2)
+
+
 def a_failed_trial_is_undone(lab: Any) -> None:
     model = prepare(lab, SAVE + "; exit(1)", "../../out")
     init(lab, "python3", "train.py", status=1)
     equal(model.read_text(), "earlier")
 
 
-main(a_failed_trial_is_undone, *(cell(name, *row) for name, row in CELLS.items()))
+main(help_runs_in_a_copy, installed_packages_stay,
+     a_failed_trial_is_undone, *(cell(name, *row) for name, row in CELLS.items()))

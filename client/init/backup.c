@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* backup.c – keeps and restores the user's files that a tried program replaces. */
-#include "client/plan/plan.h"
+#include "client/init/init.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,8 @@
 
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
-#include "client/init/init.h"
+#include "core/spec/project_path.h"
+#include "package/package.h"
 
 /* Copies and packages leave it out, and unlike /tmp it survives a crash. */
 #define PARENT ".winnow"
@@ -72,7 +73,23 @@ static enum err_code move_back(const char *kept, const char *path, struct err *e
     return rename(kept, path) == 0 ? ERR_OK : copy_entry(kept, path, err);
 }
 
-enum err_code backup_restore(const char *dir, json_t *paths, struct err *err)
+/* Undoing only the replacements of `pip install` would mix two versions of a package.
+ * An environment that contains the current directory has the user's files too. */
+static bool is_installed(const char *path)
+{
+    AUTO_FREE char *here = NULL;
+    AUTO_FREE char *dir = mem_strdup(path);
+    bool found = finds("/python[\\d.t]+/\\w+-packages/", str_from(path));
+    IGNORE_ERR(fsx_real_path(".", &here, NULL), "then nothing contains it");
+    for (char *end = NULL; !found && (end = strrchr(dir, '/')) != dir;) {
+        *end = '\0';
+        found = entry_is_environment(dir) && !project_path_contains(dir, here);
+    }
+    return found;
+}
+
+enum err_code
+backup_restore(const char *dir, json_t *paths, warn_fn *warn, struct err *err)
 {
     AUTO_WALK struct walk walk = walk_open(dir);
     bool has_database = false;
@@ -80,7 +97,8 @@ enum err_code backup_restore(const char *dir, json_t *paths, struct err *err)
     while (walk_next(&walk)) {
         const char *path = walk.path + strlen(dir);
         if (S_ISDIR(walk.status.st_mode) || text_has_head(path, "/proc", '/')
-            || text_has_head(path, "/sys", '/') || begins_with(path, walk.path)) {
+            || text_has_head(path, "/sys", '/') || is_installed(path)
+            || begins_with(path, walk.path)) {
             continue;
         }
         /* Replacing one that another process has open would corrupt it. */
@@ -94,8 +112,10 @@ enum err_code backup_restore(const char *dir, json_t *paths, struct err *err)
     }
     code = code == ERR_OK ? walk_check(&walk, err) : code;
     if (code == ERR_OK && !has_database) {
-        IGNORE_ERR(fsx_remove_tree(dir, NULL), "only duplicates are left");
+        IGNORE_ERR(fsx_remove_tree(dir, NULL), "nothing in it is needed");
         (void)rmdir(PARENT);
+    } else {
+        warn("earlier versions of files that the program changed are in '%s'", dir);
     }
     return code;
 }
