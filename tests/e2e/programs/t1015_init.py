@@ -91,7 +91,8 @@ def mlproject(lab):
     shutil.copytree(repo("examples", "mlproject-digits"), lab.path("digits"))
     lab.winnow("init", "digits")
     text = lab.read("sweep.yaml")
-    assert "{path: digits, entry: main}" in text and "cost: {float: [0.01, 100]" in text, text
+    assert "{path: digits, entry: main, freeze: true}" in text, text
+    assert "cost: {float: [0.01, 100]" in text, text
     lab.winnow("plan", "sweep.yaml")
 
 
@@ -119,7 +120,8 @@ def wandb(lab):
     assert "bell: normal distribution" in result.err, result
     assert "# - bell: normal distribution" in result.out, result
     plan = lab.json("plan", lab.write("new.yaml", result.out))
-    for text in ("goal: max", "sampler: random", "pruner: asha, min: 3", "max: 27"):
+    for text in ("goal: max", "sampler: random", "pruner: asha, min: 3", "max: 27", "keep_files",
+                 "freeze: true"):
         assert text in plan["file"], plan["file"]
     for sample in plan["samples"]:
         argv = sample["argv"]

@@ -81,7 +81,8 @@ def config_at_fixed_path(lab) -> None:
         os.truncate(lab.write(name, ""), 17 << 20)
     repeats(lab, "--source", "new/tu ned")
     equal({name: lab.read(name) for name in originals}, originals)
-    equal([p.name for p in Path(lab.path("new/tu ned")).iterdir() if p.is_symlink()], ["data.csv"])
+    equal({p.name for p in Path(lab.path("new/tu ned")).iterdir() if p.is_symlink()},
+          {"data.csv", "home"})
     lab.fails("best", "--source", ".", status=1, says="already exists")
 
 

@@ -37,7 +37,7 @@ def write(lab, files):
 RECORDER = """import json, os, sys
 words = [open(word).read() if word.endswith(".json") else word for word in sys.argv[1:]]
 config = os.environ.get("WANDB_SWEEP_PARAM_PATH")
-with open("seen", "a") as seen:
+with open(os.environ["WINNOW_ORIGINAL"] + "/seen", "a") as seen:
     print(json.dumps({"argv": words, "config": config and open(config).read()}), file=seen)
 print("loss=1")
 """

@@ -92,7 +92,7 @@ import time; time.sleep(3600)"""))
 
 
 def help_is_read_once(lab: Any) -> None:
-    os.chmod(lab.write("bin/solver", "#!/bin/sh\necho x >>starts\n"
+    os.chmod(lab.write("bin/solver", f"#!/bin/sh\necho x >>{lab.path('starts')}\n"
                        "printf 'Options:\\n  --lr LR  rate (default: 0.1)\\n'\n"), 0o755)
     lab.env["PATH"] = lab.path("bin") + os.pathsep + lab.env["PATH"]
     converse(lab, "solver", "max Top score\n", "1 0.1,0.2\n", "\n")
