@@ -75,7 +75,7 @@ def program_that_does_not_run(lab):
 
 def program_without_options(lab):
     """It would do its work instead of printing help, so it is not started."""
-    lab.write("train.py", "open('started', 'w')\nprint('loss=1')\n")
+    lab.write("train.py", f"open({lab.path('started')!r}, 'w')\nprint('loss=1')\n")
     result = lab.winnow("init", "python3", "train.py", status=2)
     assert "does not read its command line" in result.err, str(result)
     assert not os.path.exists(lab.path("started")) and not os.path.exists(lab.path("sweep.yaml"))

@@ -92,7 +92,7 @@ print(f"val_loss={args.lr + args.beta}")
 
 
 def nothing_is_trained(lab):
-    start = "open('started', 'w')\n"
+    start = f"open({lab.path('started')!r}, 'w')\n"
     option = "p.add_argument('--lr', type=float, default=0.1)\n"
     parser = "import argparse\np = argparse.ArgumentParser(%s)\n" + option
     lab.write("eager.py", start)
@@ -228,7 +228,7 @@ LR = "'--lr', type=float, default=0.1"
 def real_parsers(lab):
     head = f"import argparse\np = argparse.ArgumentParser()\np.add_argument({LR})\n"
     dropout = "add_argument('--drop' + 'out', type=float, default=1 / 4)\n"
-    train = ("import pathlib, record\npathlib.Path('started').touch()\n"
+    train = (f"import pathlib, record\npathlib.Path({lab.path('started')!r}).touch()\n"
              "record.record(**vars(a))\nprint(f'val_loss={a.lr + a.dropout}')\n")
     first = "a, rest = p.parse_known_args()\n"
     for text, words, arguments in (
@@ -236,7 +236,8 @@ def real_parsers(lab):
             (first + "q = argparse.ArgumentParser()\nq." + dropout + "q.parse_args(rest, a)\n", (),
              "--lr={lr} --dropout={dropout}"),
             (first, (), "--lr={lr}"),
-            (first + "import os\nos.mkdir('started')\np.add_argument('--dropout', type=float)\n"
+            (first + f"import os\nos.mkdir({lab.path('started')!r})\n"
+             "p.add_argument('--dropout', type=float)\n"
              "p.parse_args()\n", (), "--lr={lr} --dropout={dropout}"),
             (first + "if a.lr > 1:\n    p.parse_args()\n", (), "--lr={lr}"),
             (first + "def f():\n    if a:\n        return\n    p.parse_args()\nf()\n", (),
@@ -545,7 +546,7 @@ def mlproject_names(lab):
 
 
 def shell_commands(lab):
-    lab.write("prepare.py", "open('started', 'w')\n")
+    lab.write("prepare.py", f"open({lab.path('started')!r}, 'w')\n")
     lab.write("fixed.py", "LR = 0.1\nprint(f'val_loss={LR}')\n")
     lab.write("lib/needed.py", "")
     script(lab, "import needed\n" + options("'--lr', default=0.1, type=float", "'--data'")
@@ -570,8 +571,8 @@ def shell_commands(lab):
         done = lab.winnow("init", "-o", "-", *words)
         equal(" ".join(re.search(r"(?s)command: >-(.*?)\n\n", done.out)[1].split()), command)
         assert "failed" not in done.err, done.err
-    lab.write("run.sh", "touch started\npython3 fixed.py\n")
-    for words, advice in [(["sh", "-c", "touch started"], "not started"),
+    lab.write("run.sh", f"touch {lab.path('started')}\npython3 fixed.py\n")
+    for words, advice in [(["sh", "-c", f"touch {lab.path('started')}"], "not started"),
                           (["sh", "-c", "cd lib && python3 prepare.py"], "`cd`"),
                           (["sh", "run.sh"], "winnow init --try python3 fixed.py")]:
         assert advice in lab.winnow("init", "-o", "-", *words, status=None).err
