@@ -184,7 +184,7 @@ def toml_config(lab):
 
 
 def config_without_its_directory(lab):
-    lab.env["XDG_CACHE_HOME"] = lab.path(".cache")  # it gets a copy of the project
+    lab.write("cache/CACHEDIR.TAG", "")  # the cache gets a copy of the project
     lab.write("params/p.json", '{"dropout": 0.1}')
     code = """parser.add_argument("--params", default="p.json")
 path = os.path.join("./params", parser.parse_args().params)
