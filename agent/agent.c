@@ -458,6 +458,7 @@ static void agent_free(struct agent *agent)
     mem_free(agent->shared_dir);
     mem_free(agent->helper_path);
     preparer_fini(&agent->preparer);
+    code_watches_fini(&agent->code_watches);
     mem_free(agent);
     if (closed != NULL) {
         closed(ctx);

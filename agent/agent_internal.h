@@ -27,6 +27,7 @@
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
+#include "agent/trial_code.h"
 #include "agent/trial_env.h"
 #include "base/list.h"
 #include "base/map.h"
@@ -81,6 +82,7 @@ struct trial {
     struct work_copy *project;   /* the same; NULL: it works in the folder itself */
     struct trial_inputs *inputs; /* the same; NULL: it needs no files */
     struct trial_data *data;     /* the same; NULL: the sweep has no `inputs` */
+    struct trial_code code;      /* the same */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
     uv_work_t copy; /* of the project, or a check after its exit, while `copying` */
@@ -234,6 +236,7 @@ struct agent {
     struct map_u64 trials;  /* serial → struct trial */
     struct map_str by_name; /* name → struct trial, while its program runs */
     struct map_u64 sweeps;  /* sweep_file_key → struct sweep_file */
+    code_watches code_watches;
     struct preparer preparer;
 
     struct poll_source listener;

@@ -46,6 +46,7 @@ static void process_close(struct trial *trial)
     output_fini(&trial->outputs[0]);
     output_fini(&trial->outputs[1]);
     trial_launch_fini(&trial->launch);
+    trial_code_fini(&trial->code);
     trial_data_destroy(mem_take(&trial->data));
     trial_inputs_destroy(mem_take(&trial->inputs));
     if (trial->project != NULL) {
@@ -260,9 +261,31 @@ static void trial_finish(struct trial *trial)
     }
 }
 
+static void code_check(uv_work_t *work)
+{
+    struct trial *trial = container_of(work, struct trial, copy);
+    trial_code_check(&trial->code, trial->end.exit_code == 0 && !trial->end.signalled);
+}
+
+static void code_checked(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = trial_work_done(work);
+    if (trial != NULL) {
+        trial_code_report(trial);
+        trial_data_check(trial, trial_finish);
+    }
+}
+
 void trial_over(struct trial *trial)
 {
-    trial_data_check(trial, trial_finish);
+    trial->copying =
+        trial->code.needs_check
+        && uv_queue_work(trial->agent->loop, &trial->copy, code_check, code_checked)
+               == 0;
+    if (!trial->copying) {
+        trial_data_check(trial, trial_finish);
+    }
 }
 
 /* The run's tags say in what it ran, with MLflow's names where it has some, and its
@@ -344,6 +367,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         if (trial->follow != NULL) {
             follow_set_pid(trial->follow, (pid_t)news->pid);
         }
+        trial_code_report(trial); /* first, so that it needs no report of its own */
         agent_feed(trial->agent, &event);
         tell_environment(trial);
         trial_preload_report(trial);
@@ -536,6 +560,7 @@ static void copy_run(uv_work_t *work)
         IGNORE_ERR(checkpoint_unshare(trial->checkpoint_dir, &trial->copy_err),
                    "likewise");
     }
+    trial_code_read(&trial->code);
     artifacts_settle(trial);
 }
 
@@ -595,8 +620,9 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
         return;
     }
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
-    if (!is_made || trial->resumed || trial->inputs != NULL || trial->data != NULL
-        || trial->sweep->spec->artifacts_len > 0) {
+    bool reads_code = trial_code_begin(trial);
+    if (!is_made || reads_code || trial->resumed || trial->inputs != NULL
+        || trial->data != NULL || trial->sweep->spec->artifacts_len > 0) {
         trial->copying = true;
         trial->copy_err = (struct err){ 0 };
         int rc = uv_queue_work(trial->agent->loop, &trial->copy, copy_run, copy_done);

@@ -161,12 +161,4 @@ enum err_code sweep_option_read(const struct opts *opts,
                                 struct spec_file *out,
                                 struct err *err) MUST_USE;
 
-/* ---- cmd_edit.c ---- */
-
-/* Replaces the sweep's package, if it has one, with the project as it is now. */
-enum err_code edit_update_project(const struct where *where,
-                                  const char *sweep,
-                                  bool *is_updated_out,
-                                  struct err *err) MUST_USE;
-
 #endif

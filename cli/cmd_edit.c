@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/prepare/code_files.h"
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -17,14 +18,19 @@
 #include "cli/editor.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
+#include "cli/snapshot.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_file.h"
 #include "client/project/spec_load.h"
+#include "client/start/decide.h"
 #include "core/spec/input_spec.h"
+#include "core/spec/project_path.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_set.h"
 #include "package/manifest.h"
+#include "package/rules/file_rules.h"
+#include "package/show.h"
 
 /* The sweep as it is, and its new file. */
 struct edited {
@@ -214,33 +220,58 @@ static bool shares_directory(const struct where *where, const json_t *sweep)
            && manifest.left_out.entries.len > 0;
 }
 
-static bool is_sweep_file_or_log(const struct edited *edited, const char *path)
+static bool is_sweep_file_or_log(const struct edited *edited,
+                                 const struct manifest_entry *entry)
 {
-    return strcmp(text_base_name(path), text_base_name(edited->file.source)) == 0
-           || str_ends(str_from(path), STR_LIT(".log"))
-           || str_ends(str_from(path), STR_LIT(".out"));
+    AUTO_FREE char *path = fsx_path_join(edited->file.project.root, entry->path);
+    return file_role_of(entry->path, entry->executable) == ROLE_LOG
+           || file_is_sweep_file(path)
+           || strcmp(text_base_name(path), text_base_name(edited->file.source)) == 0;
 }
 
-/* The sweep file and redirected output are often in the project, but are not code. */
-static bool only_sweep_file_changed(const struct where *where,
-                                    const struct edited *edited)
+/* The paths in which `package` differs from the sweep's, as keys; NULL: unknown. The
+ * sweep file and redirected output are often in the project, but do not count. */
+static json_t *changed_files(const struct where *where,
+                             const struct edited *edited,
+                             const char *package)
 {
     CLEANUP(manifest_fini) struct manifest was = { .place = NULL };
     CLEANUP(manifest_fini) struct manifest is = { .place = NULL };
     struct manifest_changes changes = { 0 };
     if (!read_package(where, json_str(edited->shown, "project"), &was)
-        || !read_package(where, edited->sent.origin.package, &is)) {
-        return false;
+        || !read_package(where, package, &is)) {
+        return NULL;
     }
+    json_t *paths = json_object();
     manifest_compare(&was, &is, &changes);
-    bool only = changes.all.len > 0;
-    for (size_t i = 0; i < changes.all.len && only; i++) {
-        const struct manifest_entry *changed = changes.all.ptr[i].is;
-        only = changed != NULL && !changed->executable
-               && is_sweep_file_or_log(edited, changed->path);
+    for (size_t i = 0; i < changes.all.len; i++) {
+        const struct manifest_change *change = &changes.all.ptr[i];
+        const struct manifest_entry *entry =
+            change->is != NULL ? change->is : change->was;
+        if (!is_sweep_file_or_log(edited, entry)) {
+            json_put_bool(paths, show_path(entry->path).text, true);
+        }
     }
     vec_fini(&changes.all);
-    return only;
+    for (size_t i = 0; i < is.left_out.entries.len; i++) { /* new data needs a link */
+        const char *path = is.left_out.entries.ptr[i].path;
+        if (!left_out_has(&was.left_out, path) && file_role_of(path, false) != ROLE_LOG
+            && !directory_is_tool_output(text_base_name(path))) {
+            json_put_bool(paths, show_path(path).text, true);
+        }
+    }
+    if (json_object_size(paths) == 0
+        && !str_eq(str_from(was.left_out.git_head), str_from(is.left_out.git_head))) {
+        json_put_bool(paths, ".git/HEAD", true); /* trials can read their commit */
+    }
+    return paths;
+}
+
+static bool only_sweep_file_changed(const struct where *where,
+                                    const struct edited *edited)
+{
+    AUTO_JSON json_t *paths = changed_files(where, edited, edited->sent.origin.package);
+    return paths != NULL && json_object_size(paths) == 0;
 }
 
 /* Without a package that the sweep has already, or that the new file asks for, nothing
@@ -361,6 +392,100 @@ static int print_answer(const struct opts *opts,
     return status;
 }
 
+/* ---- snapshots ---- */
+
+/* The cells of a matrix share their package, so it is made and compared once. */
+struct snapshot {
+    const struct where *where;
+    struct snapshot_request request;
+    struct sent_project sent;
+    json_t *changes; /* the result of changed_files for each earlier package */
+    json_t *taken;   /* its keys are paths */
+};
+
+static enum err_code
+pack_snapshot(struct snapshot *self, struct edited *edited, struct err *err)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    edited->file.is_local =
+        self->request.is_local || shares_directory(self->where, edited->shown);
+    return spec_file_parse(&edited->file, NULL, &spec, err) == ERR_OK
+               ? project_send(self->where, &edited->file, spec, &self->sent, err)
+               : err->code;
+}
+
+static enum err_code
+update_sweep(struct snapshot *self, const char *ref, struct err *err)
+{
+    CLEANUP(edited_fini) struct edited edited = { .id = NULL };
+    if (show(self->where, ref, &edited, err) != ERR_OK) {
+        return err->code;
+    }
+    const char *package = json_str(edited.shown, "project");
+    bool reopens = self->request.resumes
+                   && strcmp(json_text(edited.shown, "state"), "stopped") == 0;
+    if (package == NULL
+        || (start_has_ended(edited.shown) && !reopens && !self->request.retries)) {
+        return ERR_OK;
+    }
+    if (spec_file_from_text(edited.text, "sweep.yaml", edited.directory, &edited.file,
+                            err)
+            != ERR_OK
+        || edited.file.project.folder == NULL
+        || (self->sent.origin.package == NULL
+            && pack_snapshot(self, &edited, err) != ERR_OK)) {
+        return err->code;
+    }
+    if (json_object_get(self->changes, package) == NULL) {
+        json_t *found = changed_files(self->where, &edited, self->sent.origin.package);
+        json_put(self->changes, package, found != NULL ? found : json_object());
+    }
+    json_t *paths = json_object_get(self->changes, package);
+    AUTO_JSON json_t *response = NULL;
+    /* The file's text has the present hash of its base config file. */
+    const struct ev_steer steer = { .verb = STEER_EDIT,
+                                    .sweep = edited.id,
+                                    .cause = "its files have changed",
+                                    .edit = { .text = edited.file.text,
+                                              .source = edited.file.source,
+                                              .mlproject = edited.file.mlproject,
+                                              .revision = (uint32_t)edited.revision,
+                                              .resume = reopens,
+                                              .origin = self->sent.origin } };
+    if (json_object_size(paths) > 0
+        && where_steer(self->where, &steer, NULL, &response, err) != ERR_OK) {
+        return err->code;
+    }
+    json_object_update(self->taken, paths);
+    return ERR_OK;
+}
+
+void snapshot_update(const struct where *where,
+                     const char *ref,
+                     struct snapshot_request request)
+{
+    AUTO_JSON json_t *cells = NULL;
+    AUTO_JSON json_t *changes = json_object();
+    AUTO_JSON json_t *taken = json_object();
+    struct snapshot self = {
+        .where = where, .request = request, .changes = changes, .taken = taken
+    };
+    struct err err = { 0 };
+    IGNORE_ERR(where_ask(where, "cells", "ref", ref, &cells, NULL), "it is one sweep");
+    enum err_code code =
+        json_array_size(cells) == 0 ? update_sweep(&self, ref, &err) : ERR_OK;
+    for (size_t i = 0; i < json_array_size(cells) && code == ERR_OK; i++) {
+        code = update_sweep(&self, json_text(json_array_get(cells, i), "id"), &err);
+    }
+    AUTO_FREE char *files = project_paths_list(taken);
+    if (code != ERR_OK) {
+        output_say("the sweep keeps its old snapshot: %s", err.msg);
+    } else if (files != NULL) {
+        output_say("updated the sweep's snapshot with the changed files (%s)", files);
+    }
+    sent_project_fini(&self.sent);
+}
+
 /* ---- the verb ---- */
 
 static enum err_code send_edit(const struct opts *opts,
@@ -390,33 +515,9 @@ static enum err_code send_edit(const struct opts *opts,
     }
     enum err_code code = where_steer(where, &steer, held_out, answer_out, err);
     const char *id = json_text(*answer_out, "id");
-    if (code == ERR_OK && held_out != NULL && strcmp(id, edited->id) != 0) {
+    if (code == ERR_OK && strcmp(id, edited->id) != 0) {
         *held_out = !where_needs_workers(where, id);
     }
-    return code;
-}
-
-enum err_code edit_update_project(const struct where *where,
-                                  const char *sweep,
-                                  bool *is_updated_out,
-                                  struct err *err)
-{
-    static const struct opts no_options = { .args_len = 0 };
-    CLEANUP(edited_fini) struct edited edited = { .id = NULL };
-    AUTO_JSON json_t *answer = NULL;
-    if (show(where, sweep, &edited, err) != ERR_OK
-        || spec_file_from_text(edited.text, "sweep.yaml", edited.directory,
-                               &edited.file, err)
-               != ERR_OK
-        || send_project(where, &edited, false, err) != ERR_OK) {
-        return err->code;
-    }
-    edited.changed = mem_strdup(edited.text);
-    enum err_code code =
-        edited.sent.origin.package != NULL
-            ? send_edit(&no_options, where, &edited, NULL, &answer, err)
-            : ERR_OK;
-    *is_updated_out = strcmp(json_text(answer, "status"), "edited") == 0;
     return code;
 }
 

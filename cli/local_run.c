@@ -17,6 +17,7 @@
 #include "client/project/shell_environment.h"
 #include "client/reports/live_warnings.h"
 #include "coordinator/requests/requests.h"
+#include "core/project_tags.h"
 #include "core/work_files.h"
 #include "store/s3/s3.h"
 
@@ -75,6 +76,12 @@ static void keep_if_due(struct local *local)
     }
 }
 
+static bool runs_snapshot(const struct local *local)
+{
+    return project_runs_snapshot(local->config->home, local->sweep_id,
+                                 local->config->workers.attachment.has_pool);
+}
+
 /* Returns whether trials get the changed files. Without results, there is nothing that
  * theirs could be mixed with. */
 static bool warn_of_changes(struct local *local, bool has_ended, bool has_results)
@@ -84,12 +91,9 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
         return false;
     }
     bool affects_trials = false;
-    bool runs_snapshot =
-        local->config->workers.attachment.has_pool
-        || project_runs_snapshot(local->config->home, local->sweep_id, false);
-    enum project_use use = has_ended       ? PROJECT_UNUSED
-                           : runs_snapshot ? PROJECT_SNAPSHOT
-                                           : PROJECT_IN_PLACE;
+    enum project_use use = has_ended              ? PROJECT_UNUSED
+                           : runs_snapshot(local) ? PROJECT_SNAPSHOT
+                                                  : PROJECT_IN_PLACE;
     AUTO_FREE char *warning = project_change_warning(
         local->config->home, local->sweep_id, use, &affects_trials);
     if (warning != NULL) {
@@ -106,8 +110,7 @@ static void tag_edit_during_run(const struct local *local)
 {
     const struct local_run_config *config = local->config;
     if (local->did_run && !config->once && config->workers.packaged_sweep == NULL
-        && !project_runs_snapshot(config->home, local->sweep_id,
-                                  config->workers.attachment.has_pool)) {
+        && !runs_snapshot(local)) {
         start_tag_change_time(config->home, local->sweep_id);
     }
 }
@@ -124,6 +127,14 @@ static void print_warnings(struct local *local, json_t *owned_texts)
         AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
         if (strcmp(kind, WARNING_REUSABLE) == 0) {
             where_add_options(&(struct where){ .home = local->config->home }, &options);
+        } else if (strcmp(kind, WARNING_CODE_CHANGE) == 0) {
+            if (local->warned_of_changes || runs_snapshot(local)) {
+                continue; /* the change was announced when the command began */
+            }
+            local->warned_of_changes = true;
+            strbuf_adds(
+                &options,
+                "; set project.freeze to true to keep edits out of a running sweep");
         }
         progress_clear(&local->progress);
         output_say("%s%s", json_string_value(text), strbuf_cstr(&options));
@@ -329,12 +340,21 @@ static void suggest_preload(const struct local *local, const struct where *where
     }
 }
 
+static bool has_several_versions(const struct local *local)
+{
+    const struct where where = { .home = local->config->home };
+    AUTO_JSON json_t *warnings = NULL;
+    return where_ask(&where, "warnings", "sweep", local->sweep_id, &warnings, NULL)
+               == ERR_OK
+           && json_str(warnings, WARNING_CODE_CHANGE) != NULL;
+}
+
 /* `status` is that of the run so far. */
 static int print_result(struct local *local, int status)
 {
     const struct local_run_config *config = local->config;
     const struct where where = { .home = config->home };
-    if (local->did_run) {
+    if (local->did_run && (runs_snapshot(local) || !has_several_versions(local))) {
         warn_of_changes(local, false, true);
     }
     if (config->driver != NULL && config->driver->fd >= 0) {
@@ -346,6 +366,8 @@ static int print_result(struct local *local, int status)
         *config->sweep_id_out = mem_take(&local->sweep_id);
         return status;
     }
+    /* Only the summary has all trials of each version. */
+    json_object_del(local->warnings.reported, WARNING_CODE_CHANGE);
     int of_sweep = local_run_result_without(&where, local->sweep_id, true,
                                             config->quiet, local->warnings.reported);
     if (status == 0 && of_sweep == 0) {

@@ -13,7 +13,7 @@
 #define TAG_CELL "winnow.cell"
 /* The name of its matrix. */
 #define TAG_CELL_OF "winnow.cell.of"
-/* A hash of the scripts with which it started, if it was packaged first. */
+/* Only from earlier releases: a hash of the scripts with which it started. */
 #define TAG_CELL_CODE "winnow.cell.code"
 /* "true" while the file lacks the cell. STEER_STOP sets it if its `origin` has this
  * tag, also on a cell that has ended. Submitting the cell clears it. */

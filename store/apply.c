@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "core/project_tags.h"
 #include "core/work_files.h"
 #include "store/access/access.h"
 #include "store/journal/journal.h"
@@ -132,6 +133,17 @@ static void put_request(struct store *store,
     }
 }
 
+static void put_code_files(struct store *store,
+                           const struct record *record,
+                           const struct rec_note *note)
+{
+    struct stmt *stmt = stmt_of(&store->db, SQL_CODE_FILES_PUT,
+                                sweeps_ref(store, record->key.sweep).run);
+    bind_text(stmt, note->name + strlen(TAG_CODE_FILES));
+    bind_text(stmt, text_or(note->value, ""));
+    stmt_do(stmt);
+}
+
 static void put_notes(struct store *store, const struct record *record)
 {
     const struct rec_notes *notes = &record->as.notes;
@@ -141,6 +153,9 @@ static void put_notes(struct store *store, const struct record *record)
             put_request(store, record, note);
         } else if (note->kind == NOTE_FILE) {
             artifacts_put(store, record, note);
+        } else if (note->kind == NOTE_TAG
+                   && str_starts(str_from(note->name), STR_LIT(TAG_CODE_FILES))) {
+            put_code_files(store, record, note);
         } else if (note->kind == NOTE_TAG) {
             put_tag(store, record->run_key, note);
         } else if (note->kind == NOTE_PARAM) { /* NOTE_TAKEN has its own record */

@@ -279,8 +279,10 @@ static enum err_code check_project(const struct opts *opts,
     if (inputs_check_resume(&silent, steer->sweep, err) != ERR_OK) {
         return err->code;
     }
-    if (!confirm_runs_here(where, steer, &since_ms)
-        || place_is_pool(opts, where->home, steer->sweep)) {
+    bool runs_here = confirm_runs_here(where, steer, &since_ms);
+    bool is_frozen = runs_here && project_sweep_is_frozen(where->home, steer->sweep);
+    *runs_package_out = is_frozen && !opt_given(opts, OPT_CURRENT);
+    if (!runs_here || (!is_frozen && place_is_pool(opts, where->home, steer->sweep))) {
         opt_warn_unused(opts, OPTS(OPT_CURRENT),
                         "unless the repeats run in the project directory");
         return ERR_OK;
@@ -290,7 +292,8 @@ static enum err_code check_project(const struct opts *opts,
             ? NULL
             : project_changed_files(where->home, steer->sweep, since_ms);
     if (files != NULL
-        && project_package_is_complete(where->home, steer->sweep, since_ms)) {
+        && (is_frozen
+            || project_package_is_complete(where->home, steer->sweep, since_ms))) {
         output_say(
             "the project has changed since the best trials ran (%s), so the "
             "repeats run the sweep's stored files; --current runs the changed ones",

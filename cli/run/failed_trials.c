@@ -7,17 +7,19 @@
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
 #include "cli/run/place.h"
+#include "cli/snapshot.h"
 #include "client/project/project.h"
 #include "core/spec/spec_keys.h"
 
 #define TRIALS_EXAMINED 100
 
-/* The files that differ from the snapshot which the trials run; owned. NULL: none. */
+/* The files that differ from the snapshot which the trials run; owned. NULL: none, or
+ * the sweep is frozen and takes them when it continues. */
 static char *
 outdated_files(const struct opts *opts, const struct where *where, const char *sweep)
 {
     bool runs_snapshot =
-        where->connect == NULL
+        where->connect == NULL && !project_sweep_is_frozen(where->home, sweep)
         && project_runs_snapshot(where->home, sweep,
                                  place_is_pool(opts, where->home, sweep));
     return runs_snapshot
@@ -29,13 +31,8 @@ static void
 update_snapshot(const struct opts *opts, const struct where *where, const char *sweep)
 {
     AUTO_FREE char *files = outdated_files(opts, where, sweep);
-    struct err err = { 0 };
-    bool is_updated = false;
-    if (files != NULL
-        && edit_update_project(where, sweep, &is_updated, &err) != ERR_OK) {
-        output_say("the sweep keeps its old snapshot: %s", err.msg);
-    } else if (is_updated) {
-        output_say("updated the sweep's snapshot with the changed files (%s)", files);
+    if (files != NULL) {
+        snapshot_update(where, sweep, (struct snapshot_request){ .retries = true });
     }
 }
 
@@ -43,6 +40,12 @@ void failed_trials_update_snapshot(const struct opts *opts,
                                    const struct where *where,
                                    const char *sweep)
 {
+    if (where->connect == NULL && project_sweep_is_frozen(where->home, sweep)) {
+        bool is_local = !place_is_pool(opts, where->home, sweep);
+        snapshot_update(where, sweep,
+                        (struct snapshot_request){ .is_local = is_local });
+        return;
+    }
     AUTO_JSON json_t *cells = NULL;
     if (where_ask(where, "cells", "ref", sweep, &cells, NULL) != ERR_OK
         || json_array_size(cells) == 0) {

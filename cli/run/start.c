@@ -14,7 +14,9 @@
 #include "base/sys/process.h"
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
+#include "cli/snapshot.h"
 #include "client/local_cluster/local_cluster.h"
+#include "client/project/project.h"
 #include "core/spec/pool_spec.h"
 #include "store/move_home.h"
 #include "store/shared_home.h"
@@ -340,6 +342,25 @@ on_started(void *ctx, const char *id, const char *name, struct err *err)
                : ERR_OK;
 }
 
+/* A frozen sweep takes the edits, but for `winnow confirm` only with --current. */
+static void on_continuing(void *ctx, const char *id)
+{
+    const struct start *start = ctx;
+    const struct local_run_config *config = start->config;
+    if (config->workers.packaged_sweep != NULL
+        || !project_sweep_is_frozen(config->home, id)) {
+        return;
+    }
+    const struct snapshot_request request = {
+        .is_local = pool_text_shares_files(start->first_pool),
+        .resumes = config->request.sweep != NULL && !config->request.only_running
+    };
+    snapshot_update(&(struct where){ .home = config->home }, id, request);
+    if (opt_given(start->opts, OPT_CURRENT)) {
+        start_tag_changed(config->home, id);
+    }
+}
+
 static bool is_last_command(void *ctx, const json_t *status, uint64_t trials_ended)
 {
     const struct start *start = ctx;
@@ -457,6 +478,8 @@ int start_sweep(const struct opts *opts, struct local_run_config *config)
     offer_warn_of_pool(opts, config->workers.attachment.has_pool);
     start.place = start_describe(&start);
     config->request.place = &start.place;
+    config->request.continuing = on_continuing;
+    config->request.ctx = &start;
     config->hooks = (struct start_hooks){ .started = on_started, .ctx = &start };
     return opt_given(opts, OPT_DETACH) ? detach_sweep(&start, config)
                                        : local_run(config);

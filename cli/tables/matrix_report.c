@@ -6,6 +6,7 @@
 #include "cli/io/interrupted.h"
 #include "cli/tables/table_text.h"
 #include "coordinator/engine/engine.h"
+#include "core/project_tags.h"
 #include "core/work_files.h"
 
 /* Findings fit a model, so they are computed only for this many cells. */
@@ -242,6 +243,13 @@ void matrix_report_caveats(struct look *look, const json_t *args)
     for (size_t i = 0; i < json_array_size(cells) && i < FINDINGS_CELLS_MAX; i++) {
         add_findings(look, json_array_get(cells, i), of_cell, notes);
     }
+    AUTO_JSON json_t *warnings = NULL;
+    if (look_ask(look, "warnings", "sweep", json_text(args, "sweep"), &warnings, NULL)
+            == ERR_OK
+        && json_str(warnings, WARNING_CODE_CHANGE) != NULL) {
+        json_object_del(notes, WARNING_CODE_CHANGE); /* that one covers all cells */
+        output_say("%s", json_text(warnings, WARNING_CODE_CHANGE));
+    }
     print_notes(notes, NULL, SIZE_MAX);
 }
 
@@ -295,6 +303,7 @@ bool matrix_report_warn(const struct final_report *report, const json_t *printed
         }
         is_complete &= add_problem(report->look, cell, problems);
     }
+    json_object_del(warnings, WARNING_CODE_CHANGE); /* the table has that note */
     print_notes(warnings, printed, SIZE_MAX);
     print_notes(problems, NULL, PROBLEMS_MAX);
     say_next(report);

@@ -42,11 +42,6 @@ code_check_package(const char *tar, const char *hash, struct err *err) MUST_USE;
 /* ---- project_changes.c: what has changed in the directory of a stored sweep. Trials
  * that run there would mix the results of two programs. */
 
-/* Unlike the hash of a package, it stays the same when only the sweep file or results
- * change. Owned; NULL: the project cannot be read. */
-char *project_scripts_hash(const struct spec_file *file,
-                           const struct sweep_spec *spec) MUST_USE;
-
 /* For `since_ms`: only changes after the sweep's last revision. */
 #define PROJECT_LAST_REVISION INT64_MAX
 
@@ -67,8 +62,11 @@ project_changed_scripts(const char *home, const char *sweep, int64_t since_ms) M
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms);
 
 /* Whether its trials run its package instead of the directory: in a pool, and anywhere
- * if `code` selects the files. */
+ * if it is frozen or `code` selects the files. */
 bool project_runs_snapshot(const char *home, const char *sweep, bool in_pool);
+
+/* For a sweep or a matrix. */
+bool project_sweep_is_frozen(const char *home, const char *sweep);
 
 /* Which files a sweep's next trials run. */
 enum project_use {

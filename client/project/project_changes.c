@@ -8,6 +8,7 @@
 
 #include <sys/stat.h>
 
+#include "agent/prepare/code_files.h"
 #include "agent/prepare/prepare.h"
 #include "base/json_reader.h"
 #include "base/shell_word.h"
@@ -17,8 +18,6 @@
 #include "core/spec/spec_config.h"
 #include "package/manifest.h"
 #include "package/show.h"
-
-#define NAMES_SHOWN_MAX 3
 
 struct stored {
     json_t *sweep, *revisions;
@@ -115,46 +114,10 @@ static bool version_read(const char *home,
 
 /* ---- files ---- */
 
-static bool is_code(const char *path)
-{
-    static const char *const endings[] = { ".py", ".pyx", ".sh",  ".bash", ".R",  ".r",
-                                           ".jl", ".m",   ".lua", ".pl",   ".rb", ".js",
-                                           ".ts", ".jar", ".so",  ".ipynb" };
-    const char *ending = strrchr(path, '.');
-    return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings));
-}
-
-char *project_scripts_hash(const struct spec_file *file, const struct sweep_spec *spec)
-{
-    CLEANUP(code_version_fini) struct code_version version = { .files = NULL };
-    struct err err = { 0 };
-    const char *path = NULL;
-    json_t *hash = NULL;
-    uint64_t sum = 0;
-    if (code_version_read(file, spec, &version, &err) != ERR_OK) {
-        return NULL;
-    }
-    json_object_foreach(version.files, path, hash)
-    {
-        sum += is_code(path) ? str_hash64(str_from(json_string_value(hash))) : 0;
-    }
-    return mem_printf("%016llx", (unsigned long long)sum);
-}
-
 /* Sweep files are left out: their changes are compared key by key elsewhere. */
 static bool is_configuration(const char *path)
 {
-    static const char *const endings[] = { ".yaml", ".yml", ".json", ".toml",
-                                           ".ini",  ".cfg", ".conf", ".gin" };
-    const char *ending = strrchr(path, '.');
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_YAML struct yaml_node *root = NULL;
-    return ending != NULL && text_is_one_of(ending, endings, ARRAY_LEN(endings))
-           && !(fsx_read_text(path, &text, NULL) == ERR_OK
-                && yaml_parse(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
-                && yaml_get(root, "sweep") != NULL
-                && (yaml_get(root, "objective") != NULL
-                    || yaml_get(root, "command") != NULL));
+    return file_role_of(path, false) == ROLE_CONFIG && !file_is_sweep_file(path);
 }
 
 /* A YAML file that the base file of `config` names is an input, whenever it changed. */
@@ -183,8 +146,7 @@ static bool has_changed(const struct stored *stored,
 {
     AUTO_FREE char *path = fsx_path_join(version->root, entry->path);
     const char *base = spec_config_path(version->file);
-    bool code = is_code(entry->path)
-                || (entry->executable && strchr(text_base_name(path), '.') == NULL);
+    bool code = file_role_of(entry->path, entry->executable) == ROLE_CODE;
     struct stat status;
     struct blob_hash hash;
     uint64_t size = 0;
@@ -228,7 +190,7 @@ compare_words(struct stored *stored, const struct version *version, const char *
         AUTO_FREE char *name = project_path_from_top(version->workdir, given);
         AUTO_FREE char *path = fsx_path_join(version->root, name);
         struct stat status;
-        if (is_code(name) && stat(path, &status) == 0
+        if (file_role_of(name, false) == ROLE_CODE && stat(path, &status) == 0
             && change_ms(&status) > version->since_ms) {
             add_change(stored, version, name);
         }
@@ -295,21 +257,6 @@ static void compare(struct stored *stored, const struct version *version)
     }
 }
 
-static char *list_names(json_t *names)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-    size_t len = json_object_size(names);
-    void *at = json_object_iter(names);
-    for (size_t i = 0; at != NULL && i < NAMES_SHOWN_MAX; i++) {
-        strbuf_addf(&text, "%s'%s'", i > 0 ? ", " : "", json_object_iter_key(at));
-        at = json_object_iter_next(names, at);
-    }
-    if (len > NAMES_SHOWN_MAX) {
-        strbuf_addf(&text, " and %zu more", len - NAMES_SHOWN_MAX);
-    }
-    return len > 0 ? strbuf_take(&text) : NULL;
-}
-
 static char *list_changes(const char *home,
                           const char *sweep,
                           int64_t since_ms,
@@ -335,7 +282,7 @@ static char *list_changes(const char *home,
             compared = package;
         }
     }
-    return list_names(stored->changed);
+    return project_paths_list(stored->changed);
 }
 
 char *project_changed_files(const char *home, const char *sweep, int64_t since_ms)
@@ -379,9 +326,16 @@ bool project_runs_snapshot(const char *home, const char *sweep, bool in_pool)
         return false;
     }
     const char *text = json_text(stored.sweep, "text");
-    return in_pool
+    return in_pool || project_is_frozen(text)
            || (yaml_parse(text, strlen(text), "", &file, NULL) == ERR_OK
                && yaml_get(file, "code") != NULL);
+}
+
+bool project_sweep_is_frozen(const char *home, const char *sweep)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    return stored_read(home, sweep, &stored)
+           && project_is_frozen(json_text(stored.sweep, "text"));
 }
 
 static const char *consequence(enum project_use use)
@@ -414,6 +368,10 @@ char *project_change_warning(const char *home,
     AUTO_FREE char *files = list_changes(home, sweep, PROJECT_LAST_REVISION, &stored);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     if (files == NULL || (use == PROJECT_UNUSED && has_run_with_changes(&stored))) {
+        return NULL;
+    }
+    /* The next command takes the edits. */
+    if (project_is_frozen(json_text(stored.sweep, "text")) && use != PROJECT_UNUSED) {
         return NULL;
     }
     if (use == PROJECT_SNAPSHOT && json_str(stored.sweep, "project") == NULL) {

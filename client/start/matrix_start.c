@@ -212,7 +212,6 @@ struct submission {
     const struct where *where;
     const struct ev_submit *common;
     char *parent_id;
-    const char *code; /* TAG_CELL_CODE; NULL: not known */
     size_t added, restarted, edited, removed;
 };
 
@@ -263,10 +262,9 @@ send_cell(struct submission *self, size_t index, bool is_new, struct err *err)
           .name = TAG_CELL,
           .value = self->start->matrix.cells[index].values },
         { .kind = NOTE_TAG, .name = TAG_CELL_OF, .value = self->start->matrix.name },
-        { .kind = NOTE_TAG, .name = TAG_CELL_CODE, .value = self->code },
     };
     struct rec_note tags[ARRAY_LEN(own) + SENT_TAGS_MAX];
-    size_t len = ARRAY_LEN(own) - (self->code == NULL);
+    size_t len = ARRAY_LEN(own);
     memcpy(tags, own, sizeof own);
     for (size_t i = 0; i < origin->tags_len; i++) {
         tags[len++] = origin->tags[i];
@@ -352,13 +350,7 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
                                   json_t **out,
                                   struct err *err)
 {
-    AUTO_FREE char *scripts =
-        common->origin.package != NULL
-            ? project_scripts_hash(&start->cells[0].file, start->cells[0].spec)
-            : NULL;
-    struct submission self = {
-        .start = start, .where = where, .common = common, .code = scripts
-    };
+    struct submission self = { .start = start, .where = where, .common = common };
     AUTO_JSON json_t *service = where_service(where, NULL);
     if (service != NULL && !json_flag(service, "runs_matrices")) {
         return err_set(

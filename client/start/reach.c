@@ -128,6 +128,14 @@ static enum err_code resume(const struct start_request *request,
     return attachment_request(attachment, "resume", args, out, err);
 }
 
+static void notify_continuing(const struct start_request *request, const json_t *sweep)
+{
+    if (request->continuing != NULL && (request->file != NULL || request->sweep != NULL)
+        && strcmp(json_text(sweep, "status"), "created") != 0) {
+        request->continuing(request->ctx, json_text(sweep, "id"));
+    }
+}
+
 static enum err_code hold(const struct start_request *request,
                           struct local_workers *workers,
                           const char *id,
@@ -178,7 +186,9 @@ enum err_code start_reach(const struct start_request *request,
         && submit(request, setup, attachment, true, out, err) != ERR_OK) {
         return err->code;
     }
-    const char *id = json_text(request->file != NULL ? *out : earlier, "id");
+    const json_t *sweep = request->file != NULL ? *out : earlier;
+    const char *id = json_text(sweep, "id");
+    notify_continuing(request, sweep);
     if (hold(request, workers, id, err) != ERR_OK) {
         return err->code;
     }
@@ -229,6 +239,9 @@ enum err_code start_record(const struct start_request *request,
         code = request->file != NULL
                    ? submit(request, &setup, attachment, reserve, out, err)
                    : resume(request, attachment, request->sweep, reserve, out, err);
+    }
+    if (code == ERR_OK) {
+        notify_continuing(request, *out);
     }
     if (code == ERR_OK && workers->pool != NULL
         && strcmp(json_text(*out, "state"), "running") == 0) {

@@ -25,6 +25,10 @@ struct start_request {
      * `sweep`, it does what is left of that sweep and leaves its state alone. */
     const char *launch_id;
     const struct launch *place; /* NULL: the stored one stays */
+    /* Called before a sweep or matrix that existed already can start trials; may be
+     * NULL. */
+    void (*continuing)(void *ctx, const char *id);
+    void *ctx;
 };
 
 /* For the matrix if it has cells, and else for the file. */

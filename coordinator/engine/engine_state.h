@@ -38,6 +38,7 @@ struct revision {
      * created under this one are given out with that one's file. */
     const struct revision *runs_as;
     uint32_t program; /* the revision since which command and project are the same */
+    uint32_t program_keys; /* the same, whatever the package */
     /* For each of its results (core/spec/results.h), the index among the results that
      * trials collect; see sweep.gathers. */
     uint8_t from[RESULTS_MAX];
@@ -217,6 +218,7 @@ struct trial {
     bool replaced;     /* it was cancelled when its grid was edited, so a new trial gets
                           its point */
     bool lacked_space; /* one of its attempts failed on a full disk */
+    bool takes_edits;  /* a repeat of `winnow confirm --current` */
     bool stopped_alone;  /* a user cancelled its newest attempt */
     bool cut_by_stop;    /* it was cancelled because its sweep was stopped */
     bool excluded;       /* a user said that its result is to be ignored … */

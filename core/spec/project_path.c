@@ -3,6 +3,7 @@
 #include "core/spec/project_path.h"
 
 #include "core/spec/spec_sections.h"
+#include "core/spec/sweep_spec.h"
 
 char *project_path_from_top(const char *workdir, const char *path)
 {
@@ -34,4 +35,29 @@ bool project_path_contains(const char *outer, const char *inner)
 {
     return outer != NULL && inner != NULL
            && (strcmp(inner, outer) == 0 || text_has_head(inner, outer, '/'));
+}
+
+#define NAMES_SHOWN_MAX 3
+
+char *project_paths_list(json_t *names)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    size_t len = json_object_size(names);
+    void *at = json_object_iter(names);
+    for (size_t i = 0; at != NULL && i < NAMES_SHOWN_MAX; i++) {
+        strbuf_addf(&text, "%s'%s'", i > 0 ? ", " : "", json_object_iter_key(at));
+        at = json_object_iter_next(names, at);
+    }
+    if (len > NAMES_SHOWN_MAX) {
+        strbuf_addf(&text, " and %zu more", len - NAMES_SHOWN_MAX);
+    }
+    return len > 0 ? strbuf_take(&text) : NULL;
+}
+
+bool project_is_frozen(const char *sweep_text)
+{
+    CLEANUP(project_fini) struct project project = { .path = NULL };
+    return sweep_spec_parse_project(sweep_text, strlen(sweep_text), "", &project, NULL)
+               == ERR_OK
+           && project.freeze && project.git == NULL && project.archive == NULL;
 }

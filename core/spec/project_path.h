@@ -5,6 +5,7 @@
 #define CORE_SPEC_PROJECT_PATH_H
 
 #include "base/base.h"
+#include "base/json.h"
 
 /* Owned. A path that leaves the project starts with "/" or "..". */
 char *project_path_from_top(const char *workdir, const char *path) MUST_USE;
@@ -14,5 +15,10 @@ char *project_path_inside(const char *workdir, const char *path) MUST_USE;
 const char *project_path_from_workdir(const char *workdir, const char *path);
 /* Whether `inner` is `outer` or below it. False if either is NULL. */
 bool project_path_contains(const char *outer, const char *inner);
+
+/* The keys of `names` as "'a.py', 'b.py' and 3 more"; owned. NULL: it has none. */
+char *project_paths_list(json_t *names) MUST_USE;
+/* Whether the project of that sweep file is a directory with `freeze`. */
+bool project_is_frozen(const char *sweep_text);
 
 #endif

@@ -139,6 +139,8 @@ struct spec_change spec_key_change(struct str name)
         if (keys[i].fixed != NULL) {
             return (struct spec_change){ CHANGE_FIXED, keys[i].name, keys[i].fixed };
         }
+        /* A key that only affects operation may be inside one of the program. */
+        flags &= (keys[i].flags & KEY_RESUMES) != 0 ? ~(unsigned)KEY_PROGRAM : ~0u;
         flags |= keys[i].flags;
     }
     return (struct spec_change){ .kind = (flags & KEY_PROGRAM) != 0   ? CHANGE_PROGRAM

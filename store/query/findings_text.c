@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_text.c – formats each finding as a sentence. */
+#include "core/project_tags.h"
 #include "store/query/internal.h"
 
 #include <math.h>
@@ -294,10 +295,12 @@ void findings_put_notes(json_t *findings)
              print_repeated);
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
     add_note(findings, "read", json_object_get(findings, "read"), print_read);
-    add_note(findings, "edit", json_object_get(findings, "edit"), print_edit);
-    if (json_object_get(findings, "edit") == NULL) {
-        add_note(findings, "code_change", json_object_get(findings, "code_change"),
-                 print_code_change);
+    /* One note is enough, and the warning names the trials. */
+    if (json_str(json_object_get(findings, "warnings"), WARNING_CODE_CHANGE) == NULL) {
+        bool is_edit = json_object_get(findings, "edit") != NULL;
+        kind = is_edit ? "edit" : WARNING_CODE_CHANGE;
+        add_note(findings, kind, json_object_get(findings, kind),
+                 is_edit ? print_edit : print_code_change);
     }
     add_note(findings, "imported", json_object_get(findings, "imported"),
              print_imported);

@@ -9,8 +9,8 @@
 
 #include "analysis/findings/findings.h"
 #include "analysis/forecast.h"
-#include "core/project_tags.h"
 #include "core/spec/guess.h"
+#include "store/query/code_versions.h"
 #include "store/query/internal.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
@@ -452,14 +452,14 @@ put_change(const struct inquiry *inquiry, const char *key, int64_t time, json_t 
 
 static void put_edit(const struct inquiry *inquiry, json_t *result)
 {
+    struct db *db = &inquiry->reader->db;
     uint64_t sweep = inquiry->subject->run;
-    put_change(inquiry, "edit", program_edit_time(inquiry->reader, sweep), result);
-    struct stmt *row = stmt_of(&inquiry->reader->db, SQL_SWEEP_TAG_INTEGER, sweep);
-    bind_text(row, TAG_PROJECT_CHANGED_AT);
-    if (stmt_next(row)) {
-        put_change(inquiry, "code_change", col_i64(row, 0), result);
-        stmt_end(row);
-    }
+    AUTO_JSON json_t *versions = code_versions_compare(db, &sweep, 1);
+    put_change(inquiry, "edit", user_edit_time(inquiry->reader, sweep), result);
+    put_change(inquiry, WARNING_CODE_CHANGE,
+               versions != NULL ? json_int(versions, "time")
+                                : unversioned_change_time(db, sweep),
+               result);
 }
 
 /* Samplers avoid imported points, so the search itself may never reach their values. */

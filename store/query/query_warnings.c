@@ -7,9 +7,11 @@
 #include "analysis/checks/checks.h"
 #include "base/yaml.h"
 #include "core/logged_param.h"
+#include "core/spec/project_path.h"
 #include "core/spec/spec_keys.h"
 #include "core/states.h"
 #include "core/work_files.h"
+#include "store/query/code_versions.h"
 #include "store/query/query_matrix.h"
 
 /* Trials that are read from each end of the sweep. */
@@ -40,7 +42,8 @@ struct sample {
     json_t *finished; /* the first such trial, as {number, tags}; NULL: none yet */
 };
 
-int64_t program_edit_time(struct store_reader *reader, uint64_t sweep)
+static int64_t
+edit_time(struct store_reader *reader, uint64_t sweep, bool with_snapshots)
 {
     AUTO_FREE char *package = NULL;
     int64_t time = 0;
@@ -50,12 +53,25 @@ int64_t program_edit_time(struct store_reader *reader, uint64_t sweep)
         const char *next = col_text(row, 4);
         if ((changed != NULL && spec_keys_change_program(changed))
             || (package != NULL && next != NULL && strcmp(package, next) != 0)) {
-            time = col_i64(row, 1);
+            bool is_skipped = !with_snapshots
+                              && str_eq_c(str_from(changed), CHANGED_PROJECT_FILES)
+                              && project_is_frozen(col_text(row, 3));
+            time = is_skipped ? time : col_i64(row, 1);
         }
         mem_free(package);
         package = mem_strdup(next);
     }
     return time;
+}
+
+int64_t program_edit_time(struct store_reader *reader, uint64_t sweep)
+{
+    return edit_time(reader, sweep, true);
+}
+
+int64_t user_edit_time(struct store_reader *reader, uint64_t sweep)
+{
+    return edit_time(reader, sweep, false);
 }
 
 static json_t *read_trials(const struct sample *sample, bool with_metrics)
@@ -276,6 +292,8 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, "linked_data", json_str(tags, TAG_FILES_LINKED));
     put_first(warnings, "repeated_files", json_str(tags, TAG_FILES_REPEATED));
     put_first(warnings, WARNING_REUSABLE, json_str(tags, TAG_FILES_REUSABLE));
+    AUTO_JSON json_t *versions = code_versions_compare(&reader->db, &sweep, 1);
+    put_first(warnings, WARNING_CODE_CHANGE, json_str(versions, "text"));
     sample.since_ms = program_edit_time(reader, sweep);
     AUTO_JSON json_t *trials = read_trials(&sample, false);
     size_t len = json_array_size(trials);
@@ -305,8 +323,12 @@ static json_t *matrix_warnings(struct store_reader *reader, uint64_t matrix)
 {
     json_t *warnings = json_object();
     struct stmt *cell = stmt_of(&reader->db, SQL_CELLS_CURRENT, matrix);
-    for (size_t i = 0; i < WINDOW_CELLS && stmt_next(cell); i++) {
-        AUTO_JSON json_t *own = sweep_warnings(reader, col_u64(cell, CELL_RUN));
+    VEC(uint64_t) cells = { 0 };
+    while (stmt_next(cell)) {
+        vec_push(&cells, col_u64(cell, CELL_RUN));
+        AUTO_JSON json_t *own = cells.len <= WINDOW_CELLS
+                                    ? sweep_warnings(reader, col_u64(cell, CELL_RUN))
+                                    : NULL;
         const char *kind = NULL;
         json_t *text = NULL;
         json_object_foreach(own, kind, text)
@@ -316,7 +338,10 @@ static json_t *matrix_warnings(struct store_reader *reader, uint64_t matrix)
             put_first(warnings, kind, named);
         }
     }
-    stmt_end(cell);
+    AUTO_JSON json_t *versions =
+        code_versions_compare(&reader->db, cells.ptr, cells.len);
+    json_put_optional(warnings, WARNING_CODE_CHANGE, json_str(versions, "text"));
+    vec_fini(&cells);
     return warnings;
 }
 

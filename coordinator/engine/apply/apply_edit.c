@@ -22,6 +22,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/project_tags.h"
+#include "core/repeat.h"
 #include "core/spec/expr.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
@@ -53,15 +54,28 @@ const struct revision *sweep_newest(const struct sweep *sweep)
     return sweep->revisions.ptr[sweep->revisions.len - 1];
 }
 
+/* The runs of a trial are averaged, so all must be of one program. But a fix must reach
+ * the repeats of a frozen sweep, as it does those that run in the directory. */
+const struct revision *revision_of_repeat(const struct revision *first,
+                                          const struct revision *newest,
+                                          bool takes_edits)
+{
+    if (takes_edits && (first->spec->project.freeze || newest->spec->project.freeze)) {
+        return first->program_keys == newest->program_keys ? newest : first;
+    }
+    return first->program == newest->program ? newest : first;
+}
+
 const struct revision *trial_file(const struct trial *trial)
 {
     const struct revision *file = trial->revision->runs_as;
     if (trial->of == NULL || trial->of->ran_as == 0) {
         return file;
     }
-    /* The runs of a trial are averaged, so all must be of one program. */
+
     const struct revision *first = trial->sweep->revisions.ptr[trial->of->ran_as - 1];
-    return first->program == file->program ? file : first;
+    bool confirms = run_of_number(trial->number).run > trial->sweep->spec->repeats.most;
+    return revision_of_repeat(first, file, !confirms || trial->takes_edits);
 }
 
 /* Sweeps with earlier rules took no notice of such an edit, and must replay so. */
@@ -78,7 +92,7 @@ bool trial_ran_old_program(const struct trial *trial)
                || is_old_program(sweep, sweep->revisions.ptr[trial->ran_as - 1]));
 }
 
-bool revision_same_program(const struct revision *a, const struct revision *b)
+static bool same_program_keys(const struct revision *a, const struct revision *b)
 {
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
     (void)sweep_spec_diff(a->spec, b->spec, &keys);
@@ -92,8 +106,21 @@ bool revision_same_program(const struct revision *a, const struct revision *b)
             return false;
         }
     }
-    return a->project == NULL || b->project == NULL
-           || strcmp(a->project, b->project) == 0;
+    return true;
+}
+
+void revision_set_program(const struct sweep *sweep, struct revision *next)
+{
+    const struct revision *last = sweep->revisions.len > 0 ? sweep_newest(sweep) : NULL;
+    next->program = next->program_keys = (uint32_t)sweep->revisions.len + 1;
+    if (last == NULL || !same_program_keys(last, next)) {
+        return;
+    }
+    next->program_keys = last->program_keys;
+    if (last->project == NULL || next->project == NULL
+        || strcmp(last->project, next->project) == 0) {
+        next->program = last->program;
+    }
 }
 
 bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b)
@@ -269,10 +296,7 @@ void sweep_add_revision(struct sweep *sweep,
     revision->mlproject = mem_strdup(mlproject);
     revision->project = mem_strdup(project);
     revision->spec = spec;
-    revision->program =
-        revision->number > 1 && revision_same_program(sweep_newest(sweep), revision)
-            ? sweep_newest(sweep)->program
-            : revision->number;
+    revision_set_program(sweep, revision);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&sweep->revisions, revision);
     const struct sweep_spec *before = sweep->spec;
@@ -433,11 +457,24 @@ static enum err_code apply_edited(const struct engine *engine,
     return ERR_OK;
 }
 
+static void give_edits_to_repeats(const struct sweep *sweep)
+{
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct runs *runs = sweep->trials.ptr[i]->runs;
+        for (size_t k = 0; runs != NULL && k < runs->more.len; k++) {
+            runs->more.ptr[k]->takes_edits = true;
+        }
+    }
+}
+
 static void apply_code_change(struct sweep *sweep, const struct record *record)
 {
     const struct rec_project *said = &record->as.project;
     for (size_t i = 0; i < said->tags_len; i++) {
         int64_t ms = 0;
+        if (strcmp(said->tags[i].name, TAG_PROJECT_CHANGED) == 0) {
+            give_edits_to_repeats(sweep);
+        }
         if (strcmp(said->tags[i].name, TAG_PROJECT_CHANGED_AT) == 0
             && num_parse_i64(str_from(said->tags[i].value), &ms) == ERR_OK) {
             /* A file server's clock may be ahead. */

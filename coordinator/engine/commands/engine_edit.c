@@ -22,6 +22,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/internal_sweep.h"
+#include "core/project_tags.h"
 #include "core/spec/guess.h"
 #include "core/spec/next_command.h"
 #include "core/spec/space_map.h"
@@ -186,8 +187,8 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
     if (edit->change.kind == CHANGE_FIXED) {
         return refuse_key(edit->change.key, edit->change.reason, err);
     }
-    const struct revision next = { .spec = edit->spec,
-                                   .project = unconst(edit->project) };
+    struct revision next = { .spec = edit->spec, .project = unconst(edit->project) };
+    revision_set_program(edit->sweep, &next);
     enum err_code code = check_data(edit, err);
     code = code == ERR_OK ? check_objectives(edit, err) : code;
     code = code == ERR_OK ? sweep_check_seeds(edit->sweep, &next, err) : code;
@@ -236,7 +237,10 @@ static bool may_find_metric(const struct edit *edit)
 static bool edit_may_replace(const struct edit *edit, const struct ev_steer *steer)
 {
     const struct sweep_spec *spec = edit->spec;
-    return steer->run_id.hex[0] != '\0' && !steer->edit.keeps_program
+    /* The command that sends a snapshot is about to run this very sweep. */
+    bool is_snapshot = spec->project.freeze && steer->edit.revision != 0
+                       && edit->origin.package != NULL;
+    return steer->run_id.hex[0] != '\0' && !is_snapshot && !steer->edit.keeps_program
            && sweep_is_replaceable(edit->sweep)
            && strcmp(edit->was->name, spec->name) == 0
            && str_eq(str_from(edit->was->experiment), str_from(spec->experiment))
@@ -603,7 +607,7 @@ static enum err_code edit_prepare(struct engine *engine,
     find_differences(edit);
     if (origin_differs(edit->sweep, &edit->origin)) {
         strbuf_adds(&edit->keys, edit->differing > 0 ? ", " : "");
-        strbuf_adds(&edit->keys, "project (its files)");
+        strbuf_adds(&edit->keys, CHANGED_PROJECT_FILES);
         edit->differing++;
     }
     edit->drops_step_key = edit->sweep->step_key != NULL
@@ -645,12 +649,15 @@ static struct edit submitted_edit(struct sweep *sweep,
                                   const struct ev_submit *submit)
 {
     bool is_step = step_is_submitted(submit, spec);
+    bool takes_package =
+        is_step || (spec->project.freeze && sweep_newest(sweep)->project == NULL);
     /* Without the request's tags, so that a step keeps its first parent. */
     struct edit edit = { .sweep = sweep,
                          .was = sweep->spec,
                          .spec = spec,
                          .mlproject = submit->mlproject,
-                         .origin.package = is_step ? submit->origin.package : NULL,
+                         .origin.package =
+                             takes_package ? submit->origin.package : NULL,
                          .submitted = !is_step,
                          .keys = STRBUF_INIT(CAUSE_BYTES_MAX) };
     find_differences(&edit);

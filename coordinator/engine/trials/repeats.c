@@ -338,8 +338,6 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
     if (spec->seeds_len + newest->spec->seeds_len == 0) {
         return ERR_OK;
     }
-    uint32_t program =
-        revision_same_program(newest, next) ? newest->program : UINT32_MAX;
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < sweep->trials.len && i < RUNS_TRIALS_MAX && code == ERR_OK;
          i++) {
@@ -351,10 +349,7 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
             space_extends_layout(trial->revision->spec->space, spec->space)
                 ? next
                 : trial->revision->runs_as;
-        if (first != NULL
-            && first->program != (file == next ? program : file->program)) {
-            file = first;
-        }
+        file = first != NULL ? revision_of_repeat(first, file, true) : file;
         code = check_seeds(trial, file->spec, spec, err);
     }
     return code;

@@ -3,9 +3,9 @@
 #include "store/query/results/results.h"
 
 #include "core/matrix_tags.h"
-#include "core/project_tags.h"
 #include "core/vocabulary.h"
 #include "store/query/budget.h"
+#include "store/query/code_versions.h"
 
 #define TEXT_INIT STRBUF_INIT(SIZE_MAX / 2)
 
@@ -109,18 +109,7 @@ static void note_left_out(struct result_table *table)
     }
 }
 
-/* Whether it went on with changed files after a finished trial had started. */
-static bool mixes_code(struct db *db, uint64_t sweep)
-{
-    struct stmt *tag = stmt_of(db, SQL_SWEEP_TAG_INTEGER, sweep);
-    bind_text(tag, TAG_PROJECT_CHANGED_AT);
-    int64_t changed_ms = stmt_i64(tag, 0);
-    struct stmt *earlier = stmt_of(db, SQL_RESULT_BEFORE, sweep);
-    bind_i64(earlier, TRIAL_FINISHED);
-    bind_i64(earlier, changed_ms);
-    return changed_ms > 0 && stmt_u64(earlier) != 0;
-}
-
+/* Earlier releases recorded a version for each cell, and none for trials. */
 static void add_code_version(struct db *db, uint64_t cell, json_t *versions)
 {
     struct stmt *tag = stmt_of(db, SQL_TAG_ONE, cell);
@@ -135,6 +124,7 @@ static void note_sweeps(struct result_table *table)
     struct db *db = &table->set.reader->db;
     uint64_t missing = 0;
     size_t edited = 0;
+    AUTO_FREE uint64_t *keys = mem_alloc_array(table->set.sweeps.len + 1, sizeof *keys);
     AUTO_JSON json_t *versions = json_object();
     for (size_t i = 0; i < table->set.sweeps.len; i++) {
         const struct result_sweep *sweep = &table->set.sweeps.ptr[i];
@@ -148,8 +138,9 @@ static void note_sweeps(struct result_table *table)
         missing += planned > sweep->end - sweep->first
                        ? planned - (sweep->end - sweep->first)
                        : 0;
-        edited += program_edit_time(table->set.reader, sweep->run->key) > 0
-                  || mixes_code(db, sweep->run->key);
+        keys[i] = sweep->run->key;
+        edited += user_edit_time(table->set.reader, sweep->run->key) > 0
+                  || unversioned_change_time(db, sweep->run->key) > 0;
         if (table->set.keys != NULL) {
             add_code_version(db, sweep->run->key, versions);
         }
@@ -159,7 +150,10 @@ static void note_sweeps(struct result_table *table)
                                    (unsigned long long)missing,
                                    missing == 1 ? " has" : "s have"));
     }
-    if (edited > 0 || json_object_size(versions) > 1) {
+    AUTO_JSON json_t *mixed = code_versions_compare(db, keys, table->set.sweeps.len);
+    if (mixed != NULL) {
+        add_note(table, mem_strdup(json_text(mixed, "text")));
+    } else if (edited > 0 || json_object_size(versions) > 1) {
         add_note(table, mem_strdup("the code, command or params changed between runs"));
     }
 }

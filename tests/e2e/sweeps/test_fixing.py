@@ -27,6 +27,8 @@ def fail_and_fix(lab: Lab, kind: str, state: str = "finished") -> Project:
     """Of four points, the first two fail."""
     project = Project(lab, 4)
     add_sweep(project, in_place=kind != "code")
+    if kind == "frozen":
+        lab.write("s.yaml", lab.read("s.yaml") + "project: {freeze: true}\n")
     start = KINDS["pool" if kind == "pool" else "run"]("s")
     if state == "paused":
         lab.write("s.yaml", lab.read("s.yaml").replace("1s}", "1s, parallel: 1}")
@@ -158,13 +160,13 @@ def edited_while_running(lab: Lab) -> None:
     # The project is packaged while the first trials run.
     packaged = "winnow show s -o json | grep -q winnow.project.hash"
     lab.write("trial.sh", FIXED + "[ $2 = 1 ] || exit 0\n"
-              f"until {packaged}; do sleep 0.02; done; sleep 0.05; mv next trial.sh\n")
+              f"until {packaged}; do sleep 0.02; done; mv next trial.sh; sleep 2\n")
     lab.winnow(*RUN, "--new")
     assert "code changed" in lab.winnow("best", "s").err
 
 
 ROWS = [("run", "finished"), ("run", "paused"), ("pool", "finished"), ("pool", "paused"),
-        ("code", "finished")]
+        ("code", "finished"), ("frozen", "finished"), ("frozen", "paused")]
 main(*(question(*row) for row in ROWS), *(advice(*row) for row in ROWS), every_trial_fails,
      sampler_returns_to_a_repaired_choice, edited_while_running, resume_asks_too,
      removed_value_is_not_retried, snapshot_without_results_is_updated,

@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* code_files.c – a bounded, breadth-first search for code and config files.
+ * _GNU_SOURCE for d_type. */
+#define _GNU_SOURCE
+#include "agent/prepare/code_files.h"
+
+#include <dirent.h>
+#include <sys/stat.h>
+
+#include "base/sys/fsx.h"
+#include "base/yaml.h"
+#include "package/package.h"
+
+#define FILES_MAX   2000
+#define ENTRIES_MAX 10000
+/* A subdirectory with more entries, or a larger file, is taken for data. */
+#define DIRECTORY_ENTRIES_MAX 500
+#define CONFIG_FILE_BYTES_MAX (1 << 20)
+#define CODE_FILE_BYTES_MAX   (64 << 20)
+
+bool file_is_sweep_file(const char *path)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_YAML struct yaml_node *root = NULL;
+    return file_role_of(path, false) == ROLE_CONFIG
+           && fsx_read_text(path, &text, NULL) == ERR_OK
+           && yaml_parse(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
+           && yaml_get(root, "sweep") != NULL
+           && (yaml_get(root, "objective") != NULL || yaml_get(root, "command") != NULL
+               || yaml_get(root, "space") != NULL || yaml_get(root, "steps") != NULL);
+}
+
+/* Programs write such files only now and then, which looks like an edit. */
+static bool has_result_name(const char *path)
+{
+    const char *name = text_base_name(path);
+    AUTO_FREE char *top = mem_strndup(path, strcspn(path, "/"));
+    AUTO_FREE char *word = mem_strndup(name, strcspn(name, "._-"));
+    return str_list_has(STR_LIT("out output outputs results runs logs checkpoints"),
+                        ' ', top)
+           || (str_ends(str_from(name), STR_LIT(".json"))
+               && str_list_has(STR_LIT("best result results metrics scores history"),
+                               ' ', word));
+}
+
+static bool is_versioned(const char *full, const char *path, const struct stat *status)
+{
+    enum file_role role = file_role_of(path, (status->st_mode & S_IXUSR) != 0);
+    if (role == ROLE_CONFIG) {
+        return status->st_size <= CONFIG_FILE_BYTES_MAX && !has_result_name(path)
+               && !file_is_sweep_file(full);
+    }
+    return role == ROLE_CODE && status->st_size <= CODE_FILE_BYTES_MAX;
+}
+
+/* Appends the entries that may be code or contain some. Returns how many it has read.
+ */
+static size_t add_entries(const char *full, const char *path, code_paths *queue)
+{
+    size_t limit = path[0] == '\0' ? ENTRIES_MAX : DIRECTORY_ENTRIES_MAX;
+    size_t before = queue->len;
+    size_t count = 0;
+    const struct dirent *entry = NULL;
+    DIR *dir = opendir(full);
+    if (dir == NULL) {
+        return 0;
+    }
+    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is not shared */
+    for (; count < limit && (entry = readdir(dir)) != NULL; count++) {
+        const char *name = entry->d_name;
+        if (!directory_is_tool_output(name)
+            && (entry->d_type != DT_REG || file_role_of(name, true) <= ROLE_CONFIG)) {
+            vec_push(queue,
+                     path[0] == '\0' ? mem_strdup(name) : fsx_path_join(path, name));
+        }
+    }
+    closedir(dir);
+    while (count == limit && path[0] != '\0' && queue->len > before) {
+        mem_free(queue->ptr[--queue->len]);
+    }
+    return count;
+}
+
+code_paths code_files_find(const char *root)
+{
+    code_paths queue = { 0 };
+    code_paths found = { 0 };
+    size_t entries = add_entries(root, "", &queue);
+    for (size_t i = 0; i < queue.len && found.len < FILES_MAX; i++) {
+        const char *path = queue.ptr[i];
+        AUTO_FREE char *full = fsx_path_join(root, path);
+        struct stat status;
+        if (lstat(full, &status) == 0 && S_ISDIR(status.st_mode)) {
+            if (entries < ENTRIES_MAX && !entry_is_incidental(full, true)) {
+                entries += add_entries(full, path, &queue);
+            }
+        } else if (stat(full, &status) == 0 && S_ISREG(status.st_mode)
+                   && is_versioned(full, path, &status)) {
+            vec_push(&found, mem_strdup(path));
+        }
+    }
+    vec_destroy_all(&queue, mem_free);
+    return found;
+}

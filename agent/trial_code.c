@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_code.c – keeps the hashes of a project's code and config files up to date.
+ *
+ * The files are listed once, so those that trials create are no part of a version.
+ * Trials that run in place may also rewrite an existing file that looks like a config
+ * file. Such a file is a suspect once it has changed. It is an output if it changes
+ * again during an attempt that began later, and was edited if it does not. */
+#include "agent/trial_code.h"
+
+#include <pthread.h>
+#include <sys/stat.h>
+
+#include "agent/agent_internal.h"
+#include "agent/prepare/code_files.h"
+#include "base/json_reader.h"
+#include "base/limits.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "core/project_tags.h"
+#include "package/data_hash.h"
+#include "package/show.h"
+
+#define SCAN_INTERVAL_MS_MIN 1000
+/* The pause after a scan, as a multiple of the time that its calls of stat took. */
+#define SCAN_PAUSE_FACTOR 50
+
+struct code_file {
+    struct file_stamp stamp;
+    struct blob_hash hash;           /* empty: the file is gone */
+    uint64_t changed, suspect_since; /* numbers of scans; 0: it is no suspect */
+    bool is_output;
+};
+
+struct code_watch {
+    char *root;
+    bool is_package, is_in_place;
+    /* For the loop's thread: */
+    size_t users;
+    struct mono last_use;
+    json_t *sent;         /* its keys are a sweep's id and a digest */
+    pthread_mutex_t lock; /* for the rest */
+    code_paths paths;
+    struct code_file *files; /* one for each path */
+    struct trial_code latest;
+    struct mono next_scan;
+    bool has_succeeded; /* an attempt has, so the usual outputs have been written */
+};
+
+/* ---- scanning ---- */
+
+static void set_files(struct trial_code *code, json_t *owned_files)
+{
+    const char *path = NULL;
+    json_t *hash = NULL;
+    json_decref(code->files);
+    code->files = owned_files;
+    code->digest = 0;
+    json_object_foreach(code->files, path, hash)
+    {
+        AUTO_FREE char *line = mem_printf("%s %s", json_string_value(hash), path);
+        code->digest += str_hash64(str_from(line));
+    }
+}
+
+static bool may_be_output(const struct code_watch *watch, size_t i)
+{
+    return watch->is_in_place && !watch->files[i].is_output
+           && file_role_of(watch->paths.ptr[i], false) == ROLE_CONFIG;
+}
+
+static void update_latest(struct code_watch *watch)
+{
+    json_t *files = json_object();
+    watch->latest.needs_check = false;
+    for (size_t i = 0; i < watch->paths.len; i++) {
+        const struct code_file *file = &watch->files[i];
+        json_put_str(files, show_path(watch->paths.ptr[i]).text,
+                     file->is_output ? CODE_HASH_OUTPUT : file->hash.hex);
+        watch->latest.needs_check |=
+            may_be_output(watch, i)
+            && (file->suspect_since > 0 || !watch->has_succeeded);
+    }
+    set_files(&watch->latest, files);
+}
+
+static void scan(struct code_watch *watch)
+{
+    uint64_t number = ++watch->latest.scan;
+    int64_t stat_ns = 0;
+    if (number == 1) {
+        watch->paths = code_files_find(watch->root);
+        watch->files = mem_alloc_array(watch->paths.len + 1, sizeof *watch->files);
+    }
+    for (size_t i = 0; i < watch->paths.len; i++) {
+        struct code_file *file = &watch->files[i];
+        AUTO_FREE char *path = fsx_path_join(watch->root, watch->paths.ptr[i]);
+        struct stat status;
+        struct mono begun = clock_mono();
+        struct file_stamp stamp = stat(path, &status) == 0 ? file_stamp_of(&status)
+                                                           : (struct file_stamp){ 0 };
+        stat_ns += clock_mono().ns - begun.ns;
+        if (file->is_output || memcmp(&stamp, &file->stamp, sizeof stamp) == 0) {
+            continue;
+        }
+        uint64_t size = 0;
+        bool is_read = blob_of_file(path, &file->hash, &size, NULL) == ERR_OK;
+        file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
+        file->stamp = stamp;
+        file->changed = number;
+        if (number > 1 && file->suspect_since == 0 && may_be_output(watch, i)) {
+            file->suspect_since = number;
+        }
+    }
+    watch->next_scan = mono_add_ms(
+        clock_mono(), SCAN_INTERVAL_MS_MIN + stat_ns * SCAN_PAUSE_FACTOR / NS_PER_MS);
+}
+
+static bool is_due(const struct code_watch *watch)
+{
+    return watch->latest.scan == 0
+           || (!watch->is_package && clock_mono().ns >= watch->next_scan.ns);
+}
+
+static void take_latest(struct trial_code *code)
+{
+    json_decref(code->files);
+    *code = code->watch->latest;
+    json_incref(code->files);
+}
+
+void trial_code_read(struct trial_code *code)
+{
+    pthread_mutex_lock(&code->watch->lock);
+    if (is_due(code->watch)) {
+        scan(code->watch);
+        update_latest(code->watch);
+    }
+    take_latest(code);
+    pthread_mutex_unlock(&code->watch->lock);
+}
+
+void trial_code_check(struct trial_code *code, bool has_succeeded)
+{
+    struct code_watch *watch = code->watch;
+    json_t *files = json_copy(code->files);
+    pthread_mutex_lock(&watch->lock);
+    scan(watch);
+    for (size_t i = 0; i < watch->paths.len; i++) {
+        struct code_file *file = &watch->files[i];
+        if (file->suspect_since > 0 && file->suspect_since <= code->scan) {
+            file->is_output |= file->changed > code->scan;
+            file->suspect_since = has_succeeded ? 0 : file->suspect_since;
+        }
+        if (file->is_output) {
+            json_put_str(files, show_path(watch->paths.ptr[i]).text, CODE_HASH_OUTPUT);
+        }
+    }
+    watch->has_succeeded |= has_succeeded;
+    update_latest(watch);
+    pthread_mutex_unlock(&watch->lock);
+    set_files(code, files);
+    code->needs_check = false;
+}
+
+/* ---- the loop's thread ---- */
+
+static void watch_destroy(struct code_watch *watch)
+{
+    pthread_mutex_destroy(&watch->lock);
+    vec_destroy_all(&watch->paths, mem_free);
+    json_decref(watch->latest.files);
+    json_decref(watch->sent);
+    mem_free(watch->files);
+    mem_free(watch->root);
+    mem_free(watch);
+}
+
+void code_watches_fini(code_watches *watches)
+{
+    vec_destroy_all(watches, watch_destroy);
+}
+
+/* The cells of a matrix share a watch. An idle one is dropped, so that later sweeps
+ * list the files again. */
+static struct code_watch *watch_for(const struct trial *trial)
+{
+    code_watches *watches = &trial->agent->code_watches;
+    bool is_in_place = trial->project == NULL;
+    for (size_t i = watches->len; i-- > 0;) {
+        struct code_watch *watch = watches->ptr[i];
+        if (watch->users == 0
+            && mono_diff_ms(clock_mono(), watch->last_use) > PREPARE_KEEP_MS) {
+            watches->ptr[i] = watches->ptr[--watches->len];
+            watch_destroy(watch);
+        } else if (watch->is_in_place == is_in_place
+                   && strcmp(watch->root, trial->prepared->root) == 0) {
+            return watch;
+        }
+    }
+    struct code_watch *watch = mem_alloc(sizeof *watch);
+    watch->root = mem_strdup(trial->prepared->root);
+    watch->is_package = strcmp(watch->root, trial->sweep->root) != 0;
+    watch->is_in_place = is_in_place;
+    watch->sent = json_object();
+    watch->latest.watch = watch;
+    pthread_mutex_init(&watch->lock, NULL);
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    vec_push(watches, watch);
+    return watch;
+}
+
+bool trial_code_begin(struct trial *trial)
+{
+    struct code_watch *watch = watch_for(trial);
+    trial->code.watch = watch;
+    watch->users++;
+    if (pthread_mutex_trylock(&watch->lock) == 0) {
+        if (!is_due(watch)) {
+            take_latest(&trial->code);
+        }
+        pthread_mutex_unlock(&watch->lock);
+    }
+    return trial->code.files == NULL;
+}
+
+/* In parts, because the length of a tag is limited. */
+static void report_files(struct trial *trial, const char *digest)
+{
+    void *at = json_object_iter(trial->code.files);
+    for (unsigned part = 0; at != NULL; part++) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+        AUTO_FREE char *name = mem_printf(TAG_CODE_FILES "%s.%u", digest, part);
+        while (at != NULL && text.len < TAG_VALUE_CHARS_MAX / 2) {
+            strbuf_addc(&text, text.len == 0 ? '{' : ',');
+            json_emit_str(str_from(json_object_iter_key(at)), &text);
+            strbuf_addf(&text, ":\"%s\"",
+                        json_string_value(json_object_iter_value(at)));
+            at = json_object_iter_next(trial->code.files, at);
+        }
+        strbuf_addc(&text, '}');
+        trial_set_tag(trial, name, strbuf_cstr(&text));
+    }
+}
+
+void trial_code_report(struct trial *trial)
+{
+    const struct trial_code *code = &trial->code;
+    if (code->needs_check || json_object_size(code->files) == 0) {
+        return;
+    }
+    AUTO_FREE char *digest = mem_printf("%016llx", (unsigned long long)code->digest);
+    digest[CODE_DIGEST_LEN] = '\0';
+    AUTO_FREE char *key = mem_printf("%s %s", trial->sweep->sweep_id, digest);
+    if (!json_flag(code->watch->sent, key)) {
+        json_put_bool(code->watch->sent, key, true);
+        report_files(trial, digest);
+    }
+    trial_set_tag(trial, TAG_CODE_VERSION, digest);
+}
+
+void trial_code_fini(struct trial_code *code)
+{
+    if (code->watch != NULL) {
+        code->watch->users--;
+        code->watch->last_use = clock_mono();
+    }
+    json_decref(code->files);
+    *code = (struct trial_code){ .watch = NULL };
+}

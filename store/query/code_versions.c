@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* code_versions.c – groups trials by the version of their code.
+ *
+ * A file that only one version has makes no difference: trials may have written it, and
+ * a new module comes with a change in the file that imports it. */
+#include "store/query/code_versions.h"
+
+#include "core/spec/project_path.h"
+
+#define VERSIONS_SHOWN 4
+#define RANGES_SHOWN   4
+
+struct trial_range {
+    uint64_t sweep;
+    int64_t first, last;
+};
+
+struct group {
+    json_t *files; /* borrowed */
+    VEC(struct trial_range) ranges;
+    int64_t start_ms;
+};
+
+struct comparison {
+    struct db *db;
+    json_t *versions;  /* by digest: hashes by path */
+    json_t *differing; /* its keys are paths */
+    VEC(struct group) groups;
+};
+
+static void read_versions(struct comparison *self, uint64_t sweep)
+{
+    struct stmt *row = stmt_of(self->db, SQL_CODE_FILES, sweep);
+    while (stmt_next(row)) {
+        AUTO_FREE char *digest = mem_printf("%.*s", CODE_DIGEST_LEN, col_text(row, 0));
+        AUTO_JSON json_t *part = NULL;
+        if (json_object_get(self->versions, digest) == NULL) {
+            json_put(self->versions, digest, json_object());
+        }
+        if (json_parse(col_text(row, 1), strlen(col_text(row, 1)), &part, NULL)
+            == ERR_OK) {
+            json_object_update(json_object_get(self->versions, digest), part);
+        }
+    }
+}
+
+/* What one version marks as an output is one in all of them. */
+static void remove_outputs(json_t *versions)
+{
+    AUTO_JSON json_t *outputs = json_object();
+    const char *digest = NULL;
+    const char *path = NULL;
+    json_t *files = NULL;
+    json_t *hash = NULL;
+    json_object_foreach(versions, digest, files)
+    {
+        json_object_foreach(files, path, hash)
+        {
+            if (str_eq_c(str_from(json_string_value(hash)), CODE_HASH_OUTPUT)) {
+                json_put_bool(outputs, path, true);
+            }
+        }
+    }
+    json_object_foreach(versions, digest, files)
+    {
+        json_object_foreach(outputs, path, hash)
+        {
+            json_object_del(files, path);
+        }
+    }
+}
+
+/* Returns the index of the first group that agrees with the files, or of a new one. */
+static size_t find_group(struct comparison *self, json_t *files)
+{
+    for (size_t i = 0; i < self->groups.len; i++) {
+        json_t *known = self->groups.ptr[i].files;
+        const char *path = NULL;
+        json_t *hash = NULL;
+        bool agrees = true;
+        json_object_foreach(files, path, hash)
+        {
+            const json_t *other = json_object_get(known, path);
+            if (other != NULL && !json_equal(hash, other)) {
+                json_put_bool(self->differing, path, true);
+                agrees = false;
+            }
+        }
+        if (agrees) {
+            json_object_update_missing(known, files);
+            return i;
+        }
+    }
+    vec_push(&self->groups, ((struct group){ .files = files, .start_ms = INT64_MAX }));
+    return self->groups.len - 1;
+}
+
+static void add_trials(struct comparison *self, uint64_t sweep)
+{
+    const json_t *previous = NULL;
+    size_t index = 0;
+    struct stmt *row = stmt_of(self->db, SQL_CODE_OF_TRIALS, sweep);
+    bind_text(row, TAG_CODE_VERSION);
+    while (stmt_next(row)) {
+        int64_t number = col_i64(row, 0);
+        json_t *files = json_object_get(self->versions, col_text(row, 1));
+        if (files == NULL) {
+            continue;
+        }
+        index = files == previous ? index : find_group(self, files);
+        previous = files;
+        struct group *group = &self->groups.ptr[index];
+        struct trial_range *last =
+            group->ranges.len > 0 ? &group->ranges.ptr[group->ranges.len - 1] : NULL;
+        if (last != NULL && last->sweep == sweep && number <= last->last + 1) {
+            last->last = number;
+        } else {
+            vec_push(&group->ranges, ((struct trial_range){ sweep, number, number }));
+        }
+        if (col_i64(row, 2) < group->start_ms) {
+            group->start_ms = col_i64(row, 2);
+        }
+    }
+}
+
+static void print_group(struct db *db,
+                        const struct group *group,
+                        bool with_names,
+                        struct strbuf *out)
+{
+    const struct trial_range *ranges = group->ranges.ptr;
+    strbuf_adds(out, group->ranges.len == 1 && ranges->first == ranges->last
+                         ? "trial "
+                         : "trials ");
+    for (size_t i = 0; i < group->ranges.len && i < RANGES_SHOWN; i++) {
+        strbuf_adds(out, i > 0 ? ", " : "");
+        struct stmt *row = stmt_of(db, SQL_RESULT_SWEEP, ranges[i].sweep);
+        if (with_names && stmt_next(row)) {
+            strbuf_addf(out, "%s/", col_text(row, 0));
+        }
+        stmt_end(row);
+        strbuf_addf(out, "%lld", (long long)ranges[i].first);
+        if (ranges[i].last > ranges[i].first) {
+            strbuf_addf(out, "-%lld", (long long)ranges[i].last);
+        }
+    }
+    strbuf_adds(out, group->ranges.len > RANGES_SHOWN ? " and more" : "");
+}
+
+static json_t *describe(const struct comparison *self, bool with_names)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_FREE char *files = project_paths_list(self->differing);
+    int64_t time = 0;
+    strbuf_addf(&text,
+                "the code changed between runs (%s), so the results of its %zu "
+                "versions may not be comparable",
+                files, self->groups.len);
+    for (size_t i = 0; i < self->groups.len; i++) {
+        const struct group *group = &self->groups.ptr[i];
+        time = group->start_ms > time ? group->start_ms : time;
+        if (i < VERSIONS_SHOWN) {
+            strbuf_adds(&text, i == 0 ? ": " : "; ");
+            print_group(self->db, group, with_names, &text);
+            strbuf_addf(&text, " ran version %zu", i + 1);
+        }
+    }
+    json_t *result = json_object_with("text", strbuf_cstr(&text));
+    json_put_i64(result, "time", time);
+    return result;
+}
+
+json_t *code_versions_compare(struct db *db, const uint64_t *sweeps, size_t len)
+{
+    AUTO_JSON json_t *versions = json_object();
+    AUTO_JSON json_t *differing = json_object();
+    struct comparison self = { .db = db, .versions = versions, .differing = differing };
+    for (size_t i = 0; i < len; i++) {
+        read_versions(&self, sweeps[i]);
+    }
+    remove_outputs(versions);
+    for (size_t i = 0; i < len && json_object_size(versions) > 1; i++) {
+        add_trials(&self, sweeps[i]);
+    }
+    json_t *result = self.groups.len > 1 ? describe(&self, len > 1) : NULL;
+    for (size_t i = 0; i < self.groups.len; i++) {
+        vec_fini(&self.groups.ptr[i].ranges);
+    }
+    vec_fini(&self.groups);
+    return result;
+}
+
+int64_t unversioned_change_time(struct db *db, uint64_t sweep)
+{
+    struct stmt *tag = stmt_of(db, SQL_SWEEP_TAG_INTEGER, sweep);
+    bind_text(tag, TAG_PROJECT_CHANGED_AT);
+    int64_t changed_ms = stmt_i64(tag, 0);
+    if (changed_ms == 0) {
+        return 0;
+    }
+    struct stmt *earlier = stmt_of(db, SQL_UNTAGGED_RESULT_BEFORE, sweep);
+    bind_text(earlier, TAG_CODE_VERSION);
+    bind_i64(earlier, changed_ms);
+    return stmt_u64(earlier) != 0 ? changed_ms : 0;
+}

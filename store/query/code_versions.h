@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* code_versions.h – whether results come from several programs. */
+#ifndef STORE_QUERY_CODE_VERSIONS_H
+#define STORE_QUERY_CODE_VERSIONS_H
+
+#include "core/project_tags.h"
+#include "store/query/query.h"
+
+/* NULL if the trials of these sweeps ran the same code. Else `text` names the files
+ * that differ and the trials of each version, and `time` is when the last version first
+ * ran. */
+json_t *
+code_versions_compare(struct db *db, const uint64_t *sweeps, size_t len) MUST_USE;
+/* When the code last changed, if an earlier result has no version; else 0. */
+int64_t unversioned_change_time(struct db *db, uint64_t sweep);
+/* As program_edit_time, but without the snapshots of a frozen sweep, which may differ
+ * only in a README. */
+int64_t user_edit_time(struct store_reader *reader, uint64_t sweep);
+
+#endif
