@@ -593,22 +593,6 @@ static void say_files(const struct opts *opts, struct look *look, const json_t *
     output_chatter(strbuf_cstr(&out));
 }
 
-/* Of the best trial, or of the best one of each cell. */
-static void
-warn_of_files(const struct opts *opts, struct look *look, const json_t *best)
-{
-    struct where where;
-    where_resolve(opts, &where);
-    const char *previous = NULL;
-    for (size_t i = 0; i < (json_is_array(best) ? json_array_size(best) : 1); i++) {
-        const json_t *trial = json_is_array(best) ? json_array_get(best, i) : best;
-        if (previous == NULL || strcmp(previous, json_text(trial, "cell")) != 0) {
-            kept_files_warn_gone(look, &where, trial, arg_or_last(opts));
-        }
-        previous = json_text(trial, "cell");
-    }
-}
-
 /* One trial; of several objectives those that no other beats, as a table. */
 static int best_found(const struct opts *opts, const json_t *args)
 {
@@ -631,7 +615,9 @@ static int best_found(const struct opts *opts, const json_t *args)
         output_say(
             "no trial meets all constraints; this one has the smallest violation");
     }
-    warn_of_files(opts, look, best);
+    struct where where;
+    where_resolve(opts, &where);
+    kept_files_warn_of_best(look, &where, best, arg_or_last(opts));
     if (json_is_array(best)) {
         int status = print_rows(opts, format, best, &best_view);
         say_findings(look, opts, format);

@@ -170,6 +170,17 @@ static void pack_project(struct packer *packer, struct rec_project *project)
     pack_notes(packer, &project->tags, project->tags_len);
 }
 
+static void pack_ranking(struct packer *packer, struct keep_ranking *ranking)
+{
+    PACK_COLUMN(packer, ranking->trials, ranking->len);
+    pack_text(packer, &ranking->pattern);
+}
+
+static void pack_state(struct packer *packer, struct rec_trial_state *state)
+{
+    pack_results(packer, &state->results, state->results_len);
+}
+
 static void pack_record(struct packer *packer, struct record *record)
 {
     pack_text(packer, &record->cause);
@@ -196,8 +207,7 @@ static void pack_record(struct packer *packer, struct record *record)
         pack_prior(packer, &record->as.prior);
         return;
     case REC_TRIAL_STATE:
-        pack_results(packer, &record->as.trial_state.results,
-                     record->as.trial_state.results_len);
+        pack_state(packer, &record->as.trial_state);
         return;
     case REC_ENDED:
         pack_results(packer, &record->as.ended.results, record->as.ended.results_len);
@@ -221,9 +231,7 @@ static void pack_record(struct packer *packer, struct record *record)
         pack_text(packer, &record->as.artifacts_dropped.path);
         return;
     case REC_FILES_RANKED:
-        PACK_COLUMN(packer, record->as.files_ranked.trials,
-                    record->as.files_ranked.len);
-        pack_text(packer, &record->as.files_ranked.pattern);
+        pack_ranking(packer, &record->as.files_ranked);
         return;
     case REC_POOL:
         pack_text(packer, &record->as.pool.text);
@@ -242,11 +250,9 @@ static void pack_record(struct packer *packer, struct record *record)
     case REC_LATE_END:
     case REC_MARK:
     case REC_AGENT_STATE:
-        return;
     case RECORD_KIND_NR:
-        break;
+        return;
     }
-    UNREACHABLE();
 }
 
 struct record *record_clone(const struct record *record)

@@ -110,7 +110,7 @@ static const char *below(const char *real, const char *variable, char *buffer)
 /* The program must not replace a file that could not be saved. */
 static void exit_if_full(const char *path)
 {
-    if (errno == ENOSPC || errno == EDQUOT) {
+    if (errno == ENOSPC || errno == EDQUOT || errno == EFBIG) {
         (void)dprintf(STDERR_FILENO, "winnow: no space to back up '%s'\n", path);
         _exit(1);
     }

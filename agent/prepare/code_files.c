@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* code_files.c – a bounded, breadth-first search for code and config files.
- * _GNU_SOURCE for d_type. */
-#define _GNU_SOURCE
+/* code_files.c – a bounded, breadth-first search for code and config files. */
 #include "agent/prepare/code_files.h"
 
-#include <dirent.h>
 #include <sys/stat.h>
 
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "package/package.h"
@@ -60,21 +58,15 @@ static size_t add_entries(const char *full, const char *path, code_paths *queue)
     size_t limit = path[0] == '\0' ? ENTRIES_MAX : DIRECTORY_ENTRIES_MAX;
     size_t before = queue->len;
     size_t count = 0;
-    const struct dirent *entry = NULL;
-    DIR *dir = opendir(full);
-    if (dir == NULL) {
-        return 0;
-    }
-    /* NOLINTNEXTLINE(concurrency-mt-unsafe): the stream is not shared */
-    for (; count < limit && (entry = readdir(dir)) != NULL; count++) {
-        const char *name = entry->d_name;
+    AUTO_DIR struct dir dir = dir_open(full);
+    for (; count < limit && dir_next(&dir); count++) {
+        const char *name = dir.name;
         if (!directory_is_tool_output(name)
-            && (entry->d_type != DT_REG || file_role_of(name, true) <= ROLE_CONFIG)) {
-            vec_push(queue,
-                     path[0] == '\0' ? mem_strdup(name) : fsx_path_join(path, name));
+            && (!S_ISREG(dir_type(&dir)) || file_role_of(name, true) <= ROLE_CONFIG)) {
+            vec_push(queue, fsx_path_join(path, name));
         }
     }
-    closedir(dir);
+
     while (count == limit && path[0] != '\0' && queue->len > before) {
         mem_free(queue->ptr[--queue->len]);
     }

@@ -267,3 +267,18 @@ void kept_files_warn(struct look *look, const struct where *where, const json_t 
     }
     kept_files_warn_gone(look, where, best, id);
 }
+
+void kept_files_warn_of_best(struct look *look,
+                             const struct where *where,
+                             const json_t *best,
+                             const char *name)
+{
+    const char *previous = NULL;
+    for (size_t i = 0; i < (json_is_array(best) ? json_array_size(best) : 1); i++) {
+        const json_t *trial = json_is_array(best) ? json_array_get(best, i) : best;
+        if (previous == NULL || strcmp(previous, json_text(trial, "cell")) != 0) {
+            kept_files_warn_gone(look, where, trial, name);
+        }
+        previous = json_text(trial, "cell");
+    }
+}

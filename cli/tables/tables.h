@@ -98,6 +98,11 @@ void kept_files_warn_gone(struct look *look,
                           const struct where *where,
                           const json_t *trial,
                           const char *name);
+/* The same for the first trial, or that of each cell, in a response to `best`. */
+void kept_files_warn_of_best(struct look *look,
+                             const struct where *where,
+                             const json_t *best,
+                             const char *name);
 /* The same for the best trial of `sweep`. */
 void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep);
 

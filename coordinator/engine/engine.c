@@ -306,15 +306,16 @@ take_time(struct engine *engine, const struct event *event, struct effects *effe
     }
 }
 
-static void on_shutdown(struct engine *engine, struct effects *effects)
+/* Nothing is assigned after a shutdown, while the disk is full or while results are
+ * being collected. */
+static void
+on_hold(struct engine *engine, const struct event *event, struct effects *effects)
 {
-    engine->draining = true;
-    engine_recall_prefetched(engine, "shutting down", effects);
-}
-
-/* Nothing is assigned while the disk is full or results are being collected. */
-static void on_hold(struct engine *engine, const struct event *event)
-{
+    if (event->kind == EV_SHUTDOWN) {
+        engine->draining = true;
+        engine_recall_prefetched(engine, "shutting down", effects);
+        return;
+    }
     if (event->kind == EV_DISK) {
         engine->disk_full = event->as.disk_full;
     } else {
@@ -344,8 +345,6 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
     case EV_START:
         on_start(engine, effects);
         return;
-    case EV_TICK:
-        return; /* leases and budgets are looked at in every step */
     case EV_HELLO:
         engine_on_hello(engine, event, effects);
         return;
@@ -404,14 +403,13 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
         engine_on_files(engine, &event->as.files, effects);
         return;
     case EV_SHUTDOWN:
-        on_shutdown(engine, effects);
-        return;
     case EV_COLLECTING:
     case EV_DISK:
-        on_hold(engine, event);
+        on_hold(engine, event, effects);
         return;
+    case EV_TICK: /* leases and budgets are looked at in every step */
     case EV_KIND_NR:
-        UNREACHABLE();
+        return;
     }
 }
 

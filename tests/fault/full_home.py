@@ -16,7 +16,8 @@ from lab import equal, grid, main, wait_for  # noqa: E402
 MIB = 1 << 20
 RUN = ("run", "s.yaml", "--slots", "2", "--http", "none")
 WAITING = "no new trials start in the home '.*home', because the disk is full or over quota.*rm"
-MODEL = "head -c 2000000 /dev/urandom >$WINNOW_ARTIFACTS/model; "
+# A larger file would be renamed into the store, which needs no space.
+MODEL = "head -c 1000000 /dev/urandom >$WINNOW_ARTIFACTS/model; "
 # Storing this log needs space, however much the WAL has left.
 LONG_LOG = "seq 20000; "
 
@@ -143,7 +144,7 @@ def pending_files_arrive_later(lab, again=RUN):
     assert "not stored" not in err and (again == RUN or "storing the files" in err), err
     equal(lab.winnow("artifacts", "s/best").err, "")
     lab.winnow("artifacts", "s/best", "--to", "out")
-    equal(os.path.getsize(lab.path("out", "model")), 2000000)
+    equal(os.path.getsize(lab.path("out", "model")), 1000000)
     check_each_ran_once(lab, 2)
 
 

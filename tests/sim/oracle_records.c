@@ -670,10 +670,8 @@ static void check_record(struct sim *sim, const struct record *record)
         oracle_rung(sim, live_of(sim, record), record);
         return;
     case REC_AGENT:
-        oracle_agent(sim, record);
-        return;
     case REC_AGENT_STATE:
-        oracle_agent_state(sim, record);
+        (record->kind == REC_AGENT ? oracle_agent : oracle_agent_state)(sim, record);
         return;
     case REC_ARTIFACTS_DROPPED:
         on_dropped(sim, record);
@@ -686,10 +684,8 @@ static void check_record(struct sim *sim, const struct record *record)
         oracle_model(sim, record);
         return;
     case REC_POOL:
-        oracle_pool(sim, record);
-        return;
     case REC_JOB:
-        oracle_job(sim, record);
+        (record->kind == REC_POOL ? oracle_pool : oracle_job)(sim, record);
         return;
     case REC_LATE_END:
     case REC_TAKEN:

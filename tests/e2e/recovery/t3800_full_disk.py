@@ -64,7 +64,8 @@ def store(lab):
     open_gate(lab)
     wait_for("its cause", lambda: lab.json("show", "last").get("cause") == "disk full")
     equal([s["cause"] for s in lab.json("ls")], ["disk full"])
-    assert "disk full" in lab.winnow("ls").out
+    listed = lab.winnow("ls").out  # it explains more once the last trial has ended
+    assert "disk full" in listed or "disk is full" in listed, listed
     coordinator.wait_err("disk_full")
     # What runs goes on, but nothing new is given out.
     wait_for("what is under way", lambda: len(lab.lines("executed")) == given(lab))

@@ -65,7 +65,7 @@ static void test_known_answers(void **state)
             rank = text[3] == '|' ? 0 : rank + 1;
         }
         keep_plan(&(struct keep_ranking){ trials, len, rows[row].size, rows[row].run,
-                                          rows[row].shortage },
+                                          rows[row].shortage, NULL },
                   files);
         for (size_t i = 0; i < len; i++) {
             fates[i] = "PKTD"[files[i].fate];

@@ -4,6 +4,7 @@ target_link_libraries(package_testlib PUBLIC packages base_sys testlib)
 
 add_unit_test(package_blob test_blob.c LIBS packages base_sys)
 add_unit_test(package_data_hash test_data_hash.c LIBS package_testlib packages base_sys)
+add_unit_test(package_file_rules test_file_rules.c LIBS packages)
 add_unit_test(package_ignore test_ignore.c LIBS packages base_sys)
 add_unit_test(package_text_diff test_text_diff.c LIBS packages base_sys)
 add_unit_test(package_manifest test_manifest.c LIBS package_testlib packages base_sys)

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_file_rules.c – the roles of files, and their places in a working copy. */
+#include "tests/lib/test.h"
+
+#include "base/base.h"
+#include "package/rules/file_rules.h"
+
+#define FILE_IN(place, ...)                                                            \
+    {                                                                                  \
+        .parent = (place), __VA_ARGS__                                                 \
+    }
+#define DIR_IN(place, ...)                                                             \
+    {                                                                                  \
+        .parent = (place), .is_directory = true, __VA_ARGS__                           \
+    }
+
+static void test_placements(void **state)
+{
+    UNUSED(state);
+    static const struct copy_purpose purposes[] = {
+        { .is_frozen = false },
+        { .is_frozen = true },
+        { .is_frozen = true, .is_on_network = true },
+        { .is_for_config = true, .copies_large = true },
+        { .is_for_container = true },
+    };
+    static const char letters[] = {
+        [AS_COPY] = 'c',    [AS_ENTRIES] = 'e',   [AS_MIRROR] = 'm',
+        [AS_DATASET] = 'd', [AS_HARD_LINK] = 'h', [AS_LINK] = 'l'
+    };
+    static const struct {
+        const char *expected; /* for each purpose */
+        struct entry_facts facts;
+    } rows[] = {
+        { "ccccc", FILE_IN(AS_ENTRIES, .size = SIZE_SMALL) },
+        { "lhhcc", FILE_IN(AS_ENTRIES, .size = SIZE_LARGE) },
+        { "ccccc", FILE_IN(AS_ENTRIES, .size = SIZE_LARGE, .is_written = true) },
+        { "lllcc", FILE_IN(AS_ENTRIES, .size = SIZE_LARGE, .is_database = true) },
+        { "lhhll", FILE_IN(AS_MIRROR, .size = SIZE_LARGE) },
+        { "hhhhh", FILE_IN(AS_DATASET, .size = SIZE_SMALL) },
+        { "ccccc", FILE_IN(AS_DATASET, .is_written = true) },
+        { "lllll", FILE_IN(AS_COPY, .is_unique = true) },
+        { "ccccc", DIR_IN(AS_ENTRIES, .size = SIZE_SMALL) },
+        { "mmmcc", DIR_IN(AS_ENTRIES, .size = SIZE_LARGE) },
+        { "mddcc", DIR_IN(AS_ENTRIES, .size = SIZE_LARGE, .is_surplus = true) },
+        { "ldlcc", DIR_IN(AS_ENTRIES, .size = SIZE_DATASET) },
+        { "ldllc", DIR_IN(AS_ENTRIES, .size = SIZE_DATASET, .is_ignored = true) },
+        { "dddcc", DIR_IN(AS_ENTRIES, .size = SIZE_DATASET, .is_nested = true) },
+        { "dddcc", DIR_IN(AS_ENTRIES, .size = SIZE_DATASET, .is_written = true) },
+        { "mddcc", DIR_IN(AS_ENTRIES, .size = SIZE_MANY, .is_written = true) },
+        { "lllcc", DIR_IN(AS_ENTRIES, .size = SIZE_MANY, .is_tool_output = true) },
+        { "lllcc", DIR_IN(AS_ENTRIES, .size = SIZE_HUGE, .is_written = true) },
+        { "ddddd", DIR_IN(AS_DATASET, .size = SIZE_SMALL) },
+        { "eeeee", DIR_IN(AS_ENTRIES, .size = SIZE_HUGE, .leads_to_code = true) },
+        { "lllll", DIR_IN(AS_ENTRIES, .is_environment = true) },
+        { "lllll", DIR_IN(AS_ENTRIES, .is_growing = true) },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        char found[ARRAY_LEN(purposes) + 1] = "";
+        for (size_t k = 0; k < ARRAY_LEN(purposes); k++) {
+            found[k] = letters[place_entry(&rows[i].facts, &purposes[k])];
+        }
+        if (strcmp(found, rows[i].expected) != 0) {
+            fail_msg("row %zu: %s instead of %s", i, found, rows[i].expected);
+        }
+    }
+}
+
+static void test_roles(void **state)
+{
+    UNUSED(state);
+    assert_int_equal(file_role_of("models/resnet.py", false), ROLE_CODE);
+    assert_int_equal(file_role_of("build/train", true), ROLE_CODE);
+    assert_int_equal(file_role_of("a.out", true), ROLE_CODE);
+    assert_int_equal(file_role_of("nohup.out", false), ROLE_LOG);
+    assert_int_equal(file_role_of("conf/model.yaml", false), ROLE_CONFIG);
+    assert_int_equal(file_role_of("out/best.pt", false), ROLE_MODEL);
+    assert_int_equal(file_role_of("data/train.pt", false), ROLE_OTHER);
+    assert_int_equal(file_role_of("README", false), ROLE_OTHER);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_placements),
+        cmocka_unit_test(test_roles),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
