@@ -16,8 +16,7 @@ from lab import equal, grid, main, wait_for  # noqa: E402
 MIB = 1 << 20
 RUN = ("run", "s.yaml", "--slots", "2", "--http", "none")
 WAITING = "no new trials start in the home '.*home', because the disk is full or over quota.*rm"
-# A larger file would be renamed into the store, which needs no space.
-MODEL = "head -c 1000000 /dev/urandom >$WINNOW_ARTIFACTS/model; "
+MODEL = "head -c 2000000 /dev/urandom >$WINNOW_ARTIFACTS/model; "
 # Storing this log needs space, however much the WAL has left.
 LONG_LOG = "seq 20000; "
 
@@ -127,7 +126,8 @@ def lost_results_are_reported(lab):
 
 def pending_files_arrive_later(lab, again=RUN):
     disk = HomeDisk(lab, "32M")
-    gated(lab, before=MODEL, trials=2)
+    # A larger file would be renamed into the store, which needs no space.
+    gated(lab, before=MODEL.replace("2000000", "1000000"), trials=2)
     run = start_two(lab)
     disk.fill()
     os.truncate(os.path.join(disk.path, "ballast"),
