@@ -264,7 +264,8 @@ static void trial_finish(struct trial *trial)
 static void code_check(uv_work_t *work)
 {
     struct trial *trial = container_of(work, struct trial, copy);
-    trial_code_check(&trial->code, trial->end.exit_code == 0 && !trial->end.signalled);
+    trial_code_check(&trial->code, trial->project,
+                     trial->end.exit_code == 0 && !trial->end.signalled);
 }
 
 static void code_checked(uv_work_t *work, int status)

@@ -64,7 +64,7 @@ static void set_files(struct trial_code *code, json_t *owned_files)
 
 static bool may_be_output(const struct code_watch *watch, size_t i)
 {
-    return watch->is_in_place && !watch->files[i].is_output
+    return !watch->files[i].is_output
            && file_role_of(watch->paths.ptr[i], false) == ROLE_CONFIG;
 }
 
@@ -107,7 +107,8 @@ static void scan(struct code_watch *watch)
         file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
         file->stamp = stamp;
         file->changed = number;
-        if (number > 1 && file->suspect_since == 0 && may_be_output(watch, i)) {
+        if (number > 1 && watch->is_in_place && file->suspect_since == 0
+            && may_be_output(watch, i)) {
             file->suspect_since = number;
         }
     }
@@ -139,10 +140,14 @@ void trial_code_read(struct trial_code *code)
     pthread_mutex_unlock(&code->watch->lock);
 }
 
-void trial_code_check(struct trial_code *code, bool has_succeeded)
+void trial_code_check(struct trial_code *code,
+                      struct work_copy *copy,
+                      bool has_succeeded)
 {
     struct code_watch *watch = code->watch;
     json_t *files = json_copy(code->files);
+    size_t written_len = 0;
+    char *const *written = copy != NULL ? work_copy_written(copy, &written_len) : NULL;
     pthread_mutex_lock(&watch->lock);
     scan(watch);
     for (size_t i = 0; i < watch->paths.len; i++) {
@@ -151,6 +156,9 @@ void trial_code_check(struct trial_code *code, bool has_succeeded)
             file->is_output |= file->changed > code->scan;
             file->suspect_since = has_succeeded ? 0 : file->suspect_since;
         }
+        file->is_output |= may_be_output(watch, i)
+                           && text_is_one_of(watch->paths.ptr[i],
+                                             (const char *const *)written, written_len);
         if (file->is_output) {
             json_put_str(files, show_path(watch->paths.ptr[i]).text, CODE_HASH_OUTPUT);
         }

@@ -7,6 +7,7 @@
 #include "base/json.h"
 
 struct trial;
+struct work_copy;
 
 /* An agent's watches, one for each directory or package. */
 typedef VEC(struct code_watch *) code_watches;
@@ -24,8 +25,11 @@ struct trial_code {
 bool trial_code_begin(struct trial *trial) MUST_USE;
 /* On the thread pool. */
 void trial_code_read(struct trial_code *code);
-/* On the thread pool, after the program has exited, if `needs_check` is set. */
-void trial_code_check(struct trial_code *code, bool has_succeeded);
+/* On the thread pool, after the program has exited, if `needs_check` is set. `copy` is
+ * NULL for a trial in place. */
+void trial_code_check(struct trial_code *code,
+                      struct work_copy *copy,
+                      bool has_succeeded);
 /* Sets the trial's tag, unless it still needs that check. */
 void trial_code_report(struct trial *trial);
 void trial_code_fini(struct trial_code *code);

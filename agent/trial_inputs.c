@@ -49,15 +49,18 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     if (!project_copies(project, packaged)) {
         return ERR_OK;
     }
-    bool is_directory = project->git == NULL && project->archive == NULL;
-    if (prepared->copies == NULL && project->freeze && is_directory) {
-        prepared->copies =
-            preparations_share_copies(&trial->agent->preparer, trial->sweep->root);
+    /* The archive that `winnow reproduce` runs is a package, which names its directory.
+     */
+    const char *original = project->git == NULL && project->archive == NULL
+                               ? trial->sweep->root
+                               : prepared->left_out.directory;
+    if (prepared->copies == NULL && project->freeze && original != NULL) {
+        prepared->copies = preparations_share_copies(&trial->agent->preparer, original);
     }
     if (prepared->copies == NULL) {
         AUTO_FREE char *parent = fsx_path_join(trial->agent->work_dir, "attempts");
-        prepared->copies = work_copies_create(
-            trial->agent->loop, is_directory ? trial->sweep->root : NULL, parent, err);
+        prepared->copies =
+            work_copies_create(trial->agent->loop, original, parent, err);
         if (prepared->copies == NULL) {
             return err->code;
         }

@@ -217,7 +217,7 @@ static bool shares_directory(const struct where *where, const json_t *sweep)
 {
     CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
     return read_package(where, json_str(sweep, "project"), &manifest)
-           && manifest.left_out.entries.len > 0;
+           && manifest.left_out.directory != NULL;
 }
 
 static bool is_sweep_file_or_log(const struct edited *edited,

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/sys/fsx.h"
 
@@ -111,7 +112,24 @@ static void write_head(const char *dir, const char *head)
     }
 }
 
-void git_stand_in_make(const char *dir, const char *top, const char *head)
+/* After a commit of the user's, the new index would make the copy look modified. git
+ * replaces the file and never changes it, so copies can share it. */
+static void
+copy_index(const char *git_dir, const char *dir, struct git_snapshot snapshot)
+{
+    AUTO_FREE char *index = fsx_path_join(dir, "index");
+    AUTO_FREE char *first =
+        snapshot.head != NULL && snapshot.cache_dir != NULL
+            ? mem_printf("%s/index-%llx", snapshot.cache_dir,
+                         (unsigned long long)str_hash64(str_from(snapshot.head)))
+            : NULL;
+    if (first == NULL || link(first, index) != 0) {
+        copy_part(git_dir, dir, "index");
+        IGNORE_ERR(first != NULL && link(index, first) != 0, "another copy was first");
+    }
+}
+
+void git_stand_in_make(const char *dir, const char *top, struct git_snapshot snapshot)
 {
     static const char *const common_parts[] = { "refs", "packed-refs", "reftable",
                                                 "shallow", "info" };
@@ -124,11 +142,11 @@ void git_stand_in_make(const char *dir, const char *top, const char *head)
     for (size_t i = 0; i < ARRAY_LEN(common_parts); i++) {
         copy_part(common, dir, common_parts[i]);
     }
-    copy_part(git_dir, dir, "index");
+    copy_index(git_dir, dir, snapshot);
     copy_config(common, dir);
     write_line(dir, "objects/info/alternates", objects);
-    if (head != NULL) {
-        write_head(dir, head);
+    if (snapshot.head != NULL) {
+        write_head(dir, snapshot.head);
     } else {
         copy_part(git_dir, dir, "HEAD");
     }

@@ -150,7 +150,7 @@ static enum err_code put_all(struct packer *p)
     }
     enum err_code code = look_again(p);
     if (code == ERR_OK
-        && (p->scan.left_out.entries.len > 0 || p->scan.left_out.git_head != NULL)) {
+        && (p->scan.left_out.entries.len > 0 || p->scan.left_out.is_frozen)) {
         code = put_left_out(p);
     }
     if (code != ERR_OK) {

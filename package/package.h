@@ -37,9 +37,14 @@ struct tree_census tree_census(const char *dir, bool stops_at_source);
 char *git_directory(const char *top) MUST_USE;
 /* "COMMIT", then " REF" on a branch. Owned; NULL: there is no commit. */
 char *git_head_read(const char *top) MUST_USE;
-/* Creates `dir` at that head, or at the current one for NULL. If the repository cannot
+/* Zeroed: the repository as it is now. */
+struct git_snapshot {
+    const char *head;
+    const char *cache_dir; /* keeps the index as it was first seen with that head */
+};
+/* Creates `dir`. If the repository cannot
  * be read, it stays empty, and still marks the project's root. */
-void git_stand_in_make(const char *dir, const char *top, const char *head);
+void git_stand_in_make(const char *dir, const char *top, struct git_snapshot snapshot);
 
 /* ---- project_ignore.c: the ignore files at a project's top and in its working
  * directory. Paths start at the top. Blocking. */
@@ -141,6 +146,7 @@ struct left_out_entry {
 struct left_out {
     char *directory; /* absolute */
     VEC(struct left_out_entry) entries;
+    bool is_frozen; /* while packing: the list is stored even if it is empty */
     char *git_head; /* see git_head_read; NULL: not recorded */
 };
 

@@ -450,6 +450,7 @@ enum err_code scan_folder(const char *folder,
                          .err = err };
     if (s.sharing != SHARE_NOTHING && s.filter->is_frozen) {
         AUTO_FREE char *top = git_find_top(folder);
+        scan.left_out.is_frozen = true;
         scan.left_out.git_head = top != NULL ? git_head_read(top) : NULL;
     }
     enum err_code code = scan_all(&s);

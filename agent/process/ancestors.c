@@ -66,7 +66,8 @@ link_level(const struct ancestors *ancestors, size_t index, const char *inner)
             AUTO_FREE char *own = fsx_path_join(dir, entries.name);
             AUTO_FREE char *top = git_find_top(ancestors->end + strlen(ancestors->top));
             bool is_nearest = top != NULL && strlen(top) < strlen(original);
-            git_stand_in_make(own, original, is_nearest ? ancestors->git_head : NULL);
+            git_stand_in_make(own, original,
+                              is_nearest ? ancestors->git : (struct git_snapshot){ 0 });
         } else if (strcmp(entries.name, inner) != 0 && !is_system_directory(target)) {
             IGNORE_ERR(symlinkat(target, fd, entries.name),
                        "the program reports what it lacks");

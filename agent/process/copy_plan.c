@@ -217,15 +217,22 @@ static struct copy_entry *push_entry(struct planner *p, struct copy_entry made)
     return entry;
 }
 
+static bool has_original(const struct copy_source *source)
+{
+    const struct project *project = &source->spec->project;
+    return (project->git == NULL && project->archive == NULL)
+           || (source->left_out != NULL && source->left_out->directory != NULL);
+}
+
 /* A package has no times and only the executable bit. */
 static void take_original_status(const struct planner *p, struct copy_entry *entry)
 {
     AUTO_FREE char *path = fsx_path_join(p->root, entry->path);
-    const struct project *project = &p->source->spec->project;
+
     struct stat *own = &entry->status;
     struct stat original;
     own->st_mode |= S_IWUSR;
-    if (project->git == NULL && project->archive == NULL && lstat(path, &original) == 0
+    if (has_original(p->source) && lstat(path, &original) == 0
         && ((original.st_mode ^ own->st_mode) & (S_IFMT | S_IXUSR)) == 0
         && (!S_ISREG(own->st_mode) || original.st_size == own->st_size)) {
         own->st_mode = original.st_mode;
@@ -331,12 +338,12 @@ static void add_left_out(struct planner *p, const struct left_out_entry *entry)
 
 static void add_repository(struct planner *p)
 {
-    const struct project *project = &p->source->spec->project;
+
     AUTO_FREE char *git_dir = git_directory(p->root);
     struct copy_entry entry = { .kind = COPY_REPOSITORY,
                                 .parent = p->plan->entries.ptr[0],
                                 .may_change = p->source->package == NULL };
-    if (!p->source->is_export && project->git == NULL && project->archive == NULL
+    if (!p->source->is_export && has_original(p->source)
         && lstat(git_dir, &entry.status) == 0) {
         entry.path = mem_strdup(".git");
         entry.source = mem_take(&git_dir);

@@ -75,7 +75,8 @@ struct ancestors {
     char *end;                   /* the place of the copy */
     VEC(struct ancestor) levels; /* from the parent of `end` up to `top` */
     bool has_links;
-    const char *git_head; /* for a repository among them; borrowed for ancestors_make */
+    struct git_snapshot
+        git; /* for a repository among them; borrowed for ancestors_make */
 };
 
 /* `original` is the real path of the project; NULL: there is nothing to link to. */

@@ -273,7 +273,7 @@ static enum err_code make_entry(const struct work_copy *copy,
         return err->code;
     }
     if (entry->kind == COPY_REPOSITORY) {
-        git_stand_in_make(path, source->directory, copy->ancestors.git_head);
+        git_stand_in_make(path, source->directory, copy->ancestors.git);
         return ERR_OK;
     }
     if (entry->kind == COPY_HARD_LINK) {
@@ -300,7 +300,7 @@ static enum err_code make_entry(const struct work_copy *copy,
 static enum err_code
 make_entries(struct work_copy *copy, const struct copy_source *source, struct err *err)
 {
-    copy->ancestors.git_head =
+    copy->ancestors.git.head =
         source->left_out != NULL ? source->left_out->git_head : NULL;
     enum err_code code = ancestors_make(&copy->ancestors, err);
     for (size_t i = 0; code == ERR_OK && i < copy->plan.entries.len; i++) {
@@ -409,6 +409,7 @@ struct work_copy *work_copy_take(struct work_copies *copies, uint64_t source_id)
         mem_printf("%s/%llu", copies->dir, (unsigned long long)++copies->last);
     ancestors_init(&copy->ancestors, top, copies->original);
     copy->dir = copy->ancestors.end;
+    copy->ancestors.git.cache_dir = copies->dir;
     return copy;
 }
 

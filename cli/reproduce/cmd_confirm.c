@@ -15,6 +15,7 @@
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/reports/confirm.h"
+#include "core/project_tags.h"
 #include "core/spec/results.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
@@ -326,6 +327,11 @@ static void report_files(const struct where *where, const char *name)
         const struct final_report report = { .look = look,
                                              .where = where,
                                              .sweep = sweep };
+        const char *mixed =
+            json_str(json_object_get(sweep, "warnings"), WARNING_CODE_CHANGE);
+        if (mixed != NULL) {
+            output_say("%s", mixed);
+        }
         final_report_files(&report, &out);
         output_chatter(strbuf_cstr(&out));
 

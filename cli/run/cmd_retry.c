@@ -13,6 +13,7 @@
 #include "cli/io/output.h"
 #include "cli/io/trial_args.h"
 #include "cli/run/failed_trials.h"
+#include "client/project/project.h"
 
 /* "failed,cancelled" as bits. */
 static enum err_code states_parse(const char *text, unsigned *states, struct err *err)
@@ -69,6 +70,25 @@ print_answer(const struct opts *opts, const json_t *answer, enum output_format f
     return output_flush_as(&out, format);
 }
 
+/* A running sweep starts the retried trials at once, so they need the fix first. */
+static void update_running_snapshot(const struct opts *opts,
+                                    const struct where *where,
+                                    struct ev_steer steer)
+{
+    AUTO_JSON json_t *preview = NULL;
+    struct err ignored = { 0 };
+    bool held = false;
+    if (steer.trials.dry_run || where->connect != NULL
+        || !project_sweep_is_frozen(where->home, steer.sweep)) {
+        return;
+    }
+    steer.trials.dry_run = true;
+    if (where_steer(where, &steer, &held, &preview, &ignored) == ERR_OK && held
+        && json_int(preview, "retried") > 0) {
+        failed_trials_update_snapshot(opts, where, json_text(preview, "id"));
+    }
+}
+
 static int cmd_retry(const struct opts *opts)
 {
     AUTO_TRIAL_ARGS struct trial_args args = { .sweep = NULL };
@@ -90,6 +110,7 @@ static int cmd_retry(const struct opts *opts)
                                     .cause = "retried from the command line",
                                     .trials = args.trials };
     if (code == ERR_OK) {
+        update_running_snapshot(opts, &where, steer);
         code = where_steer(&where, &steer, &held, &answer, &err);
     }
     if (code != ERR_OK) {

@@ -41,9 +41,8 @@ void failed_trials_update_snapshot(const struct opts *opts,
                                    const char *sweep)
 {
     if (where->connect == NULL && project_sweep_is_frozen(where->home, sweep)) {
-        bool is_local = !place_is_pool(opts, where->home, sweep);
-        snapshot_update(where, sweep,
-                        (struct snapshot_request){ .is_local = is_local });
+
+        snapshot_update(where, sweep, (struct snapshot_request){ 0 });
         return;
     }
     AUTO_JSON json_t *cells = NULL;

@@ -183,7 +183,9 @@ static void warn_unstored(const struct subject *trial, const json_t *files)
         strbuf_addf(&text, "; `%s` stores them%s. Until then, see '%s'", trial->resume,
                     when, json_str(file, "staged"));
     } else if (trial->has_local_agent) {
-        strbuf_addf(&text, "; `%s` stores them%s", trial->resume, when);
+        strbuf_addf(&text,
+                    "; `%s` stores them%s. If they are gone, `%s` trains it again",
+                    trial->resume, when, trial->reproduce);
     } else {
         strbuf_addf(
             &text,

@@ -46,7 +46,8 @@ enum file_role file_role_of(const char *path, bool is_executable)
 bool directory_is_tool_output(const char *name)
 {
     return name[0] == '.'
-           || str_list_has(STR_LIT("__pycache__ node_modules mlruns mlartifacts wandb "
-                                   "lightning_logs catboost_info"),
-                           ' ', name);
+           || str_list_has(
+               STR_LIT("__pycache__ node_modules mlruns mlartifacts wandb "
+                       "lightning_logs catboost_info winnow-files winnow-checkpoint"),
+               ' ', name);
 }

@@ -100,4 +100,17 @@ def cells_share_a_prepared_dataset(lab):
     equal(seen, [seen[0]] * 4)
 
 
-main(random_trees_equal_their_copies, replaced_file_is_kept_once, cells_share_a_prepared_dataset)
+def reproduction_is_isolated_too(lab):
+    top = Path(lab.path("again"))
+    (top / "lib").mkdir(parents=True)
+    shell("truncate -s 20M large.npy; echo 'print(1)' >lib/own.py", top)
+    lab.env["PYTHONPATH"] = str(top / "lib")
+    run(lab, top, f"echo x >large.npy; python3 -c 'import own' >>{top}.seen", 1)
+    (top / "lib/own.py").write_text("print(2)")
+    lab.winnow("reproduce", "again/0", "--http", "none")
+    equal(Path(f"{top}.seen").read_text(), "1\n1\n")
+    equal((top / "large.npy").stat().st_size, 20 << 20)
+
+
+main(random_trees_equal_their_copies, replaced_file_is_kept_once, cells_share_a_prepared_dataset,
+     reproduction_is_isolated_too)
