@@ -6,6 +6,7 @@
 #define CORE_MESSAGE_H
 
 #include "base/base.h"
+#include "base/limits.h"
 #include "core/ids.h"
 #include "core/record.h"
 #include "core/states.h"
@@ -20,6 +21,12 @@ struct held_attempt {
     bool ended;
     uint64_t next_seq; /* number that its next entry will get */
     uint64_t boot;     /* under which it ran */
+};
+
+/* What other people's processes hold of an agent's GPUs. All zero: not known. */
+struct gpu_load {
+    uint64_t busy; /* bit i: they hold substantial memory on device i */
+    uint32_t free_mib[GPUS_PER_AGENT_MAX]; /* by device index */
 };
 
 struct msg_hello {
@@ -38,7 +45,8 @@ struct msg_hello {
     uint32_t pid;
     uint32_t slots, cpus;
     uint64_t memory_bytes;
-    uint64_t gpu_mask;     /* bit i: device index i */
+    uint64_t gpu_mask; /* bit i: device index i */
+    struct gpu_load gpu_load;
     uint32_t nodes;        /* machines of its job; 0: 1 */
     bool sets_experiment;  /* it passes a sweep's experiment on to the trials */
     uint32_t rules;        /* its SWEEP_RULES; 0: those of this program */
@@ -61,6 +69,7 @@ struct msg_heartbeat {
     uint64_t boot;
     bool leaving;    /* the agent is shutting down */
     int64_t time_ms; /* its wall clock; 0: not sent */
+    struct gpu_load gpu_load;
 };
 
 struct msg_log {

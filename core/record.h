@@ -302,6 +302,9 @@ struct rec_ended {
     bool stop_undone; /* a rule stopped it, but the trial did not end pruned: it leaves
                          the rungs of that step, to be judged there again */
     bool files_only;  /* REC_LATE_END: its files arrived, its last reports did not */
+    bool gpu_out_of_memory; /* the program failed for lack of GPU memory */
+    bool gpu_was_busy;      /* other people's processes held memory on its GPU */
+    uint64_t gpu_mask;      /* the devices that it ran on; 0: those assigned */
     bool has_value;
     double value;
     int64_t step;

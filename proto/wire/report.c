@@ -235,6 +235,9 @@ static void notes_read(struct wire_memory *memory,
     X(IF_SET, unprepared)                                                              \
     X(IF_SET, checkpoint_changed)                                                      \
     X(IF_SET, steps_counted)                                                           \
+    X(IF_SET, gpu_out_of_memory)                                                       \
+    X(IF_SET, gpu_was_busy)                                                            \
+    X(IF_SET, gpu_mask)                                                                \
     X(IF_SET, whole_job)
 
 static void ended_write(Winnow__Ended *to, const struct report *report)

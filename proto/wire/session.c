@@ -61,6 +61,27 @@ held_read_all(struct wire_memory *memory, const Winnow__Hello *from, struct err 
 
 /* ---- hello ---- */
 
+/* Copies the free memory to `to`, and returns its length without trailing zeros. */
+static size_t free_mib_write(const struct gpu_load *load, uint32_t *to)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < GPUS_PER_AGENT_MAX; i++) {
+        to[i] = load->free_mib[i];
+        len = to[i] > 0 ? i + 1 : len;
+    }
+    return len;
+}
+
+static struct gpu_load
+gpu_load_read(uint64_t busy, const uint32_t *free_mib, size_t len)
+{
+    struct gpu_load load = { .busy = busy };
+    for (size_t i = 0; i < len && i < GPUS_PER_AGENT_MAX; i++) {
+        load.free_mib[i] = free_mib[i];
+    }
+    return load;
+}
+
 #define HELLO_FIELDS(X)                                                                \
     X(TEXT, program)                                                                   \
     X(TEXT, job)                                                                       \
@@ -84,6 +105,7 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
 {
     Winnow__Envelope env;
     Winnow__Hello body;
+    uint32_t free_mib[GPUS_PER_AGENT_MAX];
     uint32_t gpus[GPUS_PER_AGENT_MAX];
     size_t len = hello->held_len;
     AUTO_FREE struct held_block *blocks = mem_alloc_array(len, sizeof *blocks);
@@ -104,6 +126,10 @@ enum err_code wire_pack_hello(const struct msg_hello *hello,
     if (hello->nodes > 1) {
         WIRE_PUT(&body, nodes, hello->nodes);
     }
+    body.has_gpus_busy = hello->gpu_load.busy != 0;
+    body.gpus_busy = hello->gpu_load.busy;
+    body.gpu_free_mib = free_mib;
+    body.n_gpu_free_mib = free_mib_write(&hello->gpu_load, free_mib);
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(hello->gpu_mask, gpus);
     for (size_t i = 0; i < len; i++) {
@@ -194,6 +220,8 @@ enum err_code wire_read_hello(struct wire_memory *memory,
                                .held = memory->held.ptr,
                                .held_len = memory->held.len };
     WIRE_READ(HELLO_FIELDS, out, from);
+    out->gpu_load =
+        gpu_load_read(from->gpus_busy, from->gpu_free_mib, from->n_gpu_free_mib);
     out->job_ms = min_i64(max_i64(out->job_ms, 0), JOB_MS_MAX);
     out->left_ms = min_i64(max_i64(out->left_ms, 0), out->job_ms);
     return ERR_OK;
@@ -213,8 +241,13 @@ enum err_code wire_pack_heartbeat(const struct msg_heartbeat *heartbeat,
 {
     Winnow__Envelope env;
     Winnow__Heartbeat body;
+    uint32_t free_mib[GPUS_PER_AGENT_MAX];
     codec_init_heartbeat(&env, &body);
     WIRE_WRITE(HEARTBEAT_FIELDS, &body, heartbeat);
+    body.has_gpus_busy = heartbeat->gpu_load.busy != 0;
+    body.gpus_busy = heartbeat->gpu_load.busy;
+    body.gpu_free_mib = free_mib;
+    body.n_gpu_free_mib = free_mib_write(&heartbeat->gpu_load, free_mib);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -222,6 +255,8 @@ struct msg_heartbeat wire_read_heartbeat(const Winnow__Heartbeat *from)
 {
     struct msg_heartbeat out = { 0 };
     WIRE_READ(HEARTBEAT_FIELDS, &out, from);
+    out.gpu_load =
+        gpu_load_read(from->gpus_busy, from->gpu_free_mib, from->n_gpu_free_mib);
     return out;
 }
 
