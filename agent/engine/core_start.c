@@ -143,16 +143,6 @@ static void attempt_start(struct agent_core *core, struct attempt *attempt)
     }
 }
 
-/* A prefetched attempt takes over a place and, unless it has its own, its devices. */
-static void
-attempt_start_in_place(struct agent_core *core, struct attempt *attempt, uint64_t gpus)
-{
-    if (attempt->gpu_mask == 0) {
-        attempt->gpu_mask = gpus;
-    }
-    attempt_start(core, attempt);
-}
-
 /* The oldest prefetched attempt of all sweeps, or NULL. */
 static struct attempt *prefetched_oldest(struct agent_core *core)
 {
@@ -314,7 +304,7 @@ void place_hand_over(struct agent_core *core, struct attempt *attempt)
     while (core->shutdown == SHUTDOWN_NOT
            && (next = prefetched_startable(core, sweep)) != NULL) {
         size_t before = core->occupied;
-        attempt_start_in_place(core, next, attempt->gpu_mask);
+        attempt_start(core, next);
         if (core->occupied > before) {
             return;
         }
@@ -332,7 +322,7 @@ static void assign_prefetched(struct agent_core *core, struct attempt *attempt)
         && !waits_for_older(core, attempt)) {
         struct attempt *ended = container_of(node, struct attempt, place_node);
         place_shut(core, ended);
-        attempt_start_in_place(core, attempt, ended->gpu_mask);
+        attempt_start(core, attempt);
     }
 }
 

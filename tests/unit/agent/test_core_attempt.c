@@ -53,8 +53,8 @@ static void test_prefetched_starts_only_in_place_of_its_own_sweep(void **state)
     assert_int_equal(rig_count(&rig, AGENT_FX_START), 0);
     rig_exit(&rig, one, 0);
     assert_int_equal(rig_get(&rig, AGENT_FX_START)->key.trial, 1);
-    /* It inherits the devices of the one whose place it takes. */
-    assert_int_equal(rig_get(&rig, AGENT_FX_START)->as.start.gpu_mask, 4);
+    /* It gets no GPUs from its predecessor, whose file was edited to need some. */
+    assert_int_equal(rig_get(&rig, AGENT_FX_START)->as.start.gpu_mask, 0);
     rig_fini(&rig);
 }
 
