@@ -39,6 +39,9 @@ enum event_flags {
     EVENT_STOP_UNDONE = 1u << 28,
     EVENT_FILES_ONLY = 1u << 29,
     EVENT_LEARNED = 1u << 17,
+    EVENT_GPU_OUT_OF_MEMORY = 1u << 18,
+    EVENT_GPU_WAS_BUSY = 1u << 19,
+    EVENT_OTHER_GPUS = 1u << 27,
     EVENT_SUBMITTED = 1u << 30,
 };
 
@@ -343,6 +346,13 @@ static void ended(struct codec *c, struct rec_ended *r)
     U64(r->max_rss_bytes);
     U64(r->points_thinned);
     U64(r->names_refused);
+    bool has_other_gpus = r->gpu_mask != 0;
+    FLAG(GPU_OUT_OF_MEMORY, r->gpu_out_of_memory);
+    FLAG(GPU_WAS_BUSY, r->gpu_was_busy);
+    FLAG(OTHER_GPUS, has_other_gpus);
+    if (has_other_gpus) {
+        U64(r->gpu_mask);
+    }
     results(c, &r->results, &r->results_len);
 }
 

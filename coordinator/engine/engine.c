@@ -65,6 +65,7 @@ static void agent_destroy(struct agent *agent)
 {
     mem_free(agent->id);
     mem_free(agent->host);
+    vec_destroy_all(&agent->gpus, place_destroy);
     mem_free(agent->quarantine_cause);
     mem_free(agent->key_name);
     mem_free(agent->owner);
@@ -99,10 +100,12 @@ void engine_destroy(struct engine *engine)
     map_u64_fini(&engine->sweeps);
     map_u64_fini(&engine->agents);
     map_u64_fini(&engine->peers);
+    vec_fini(&engine->gpu_waiters);
+    vec_fini(&engine->gpu_reservers);
     map_str_fini(&engine->agents_by_id);
     pos = 0;
     while (map_str_next(&engine->nodes, &pos, NULL, &item)) {
-        node_destroy(item);
+        place_destroy(item);
     }
     map_str_fini(&engine->nodes);
     map_u64_fini(&engine->job_agents);
@@ -265,8 +268,7 @@ static void on_start(struct engine *engine, struct effects *effects)
     engine_resume_holds(engine);
     engine_mark_all_dirty(engine);
     LIST_FOREACH (node, &engine->watched) {
-        node_schedule_probe(engine,
-                            container_of(node, struct compute_node, watched_node));
+        place_schedule_probe(engine, container_of(node, struct place, watched_node));
     }
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
@@ -432,8 +434,8 @@ void engine_step(struct engine *engine,
     engine_expire_leases(engine, effects);
     take_event(engine, event, effects);
     engine_mark_due_dirty(engine);
-    engine_release_holds(engine);
-    engine_watch_nodes(engine, effects);
+    engine_release_holds(engine, effects);
+    engine_watch_places(engine, effects);
     engine_reconcile_sweeps(engine, effects);
     engine_dispatch(engine, effects);
     if (engine->dispatch_ended_trial) {

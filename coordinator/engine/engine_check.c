@@ -43,7 +43,7 @@ static bool has_open_run(const struct trial *trial)
     bool open = false;
     for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
         open = open || !trial_state_is_final(trial->runs->more.ptr[i]->state)
-               || trial->runs->more.ptr[i]->awaits_move;
+               || trial->runs->more.ptr[i]->move_waits > 0;
     }
     return open;
 }
@@ -135,7 +135,7 @@ static void count_gpu_parts(const struct attempt *attempt,
 {
     for (unsigned i = 0; i < GPUS_PER_AGENT_MAX && attempt->gpu_mask >> i != 0; i++) {
         if ((attempt->gpu_mask >> i & 1) != 0) {
-            parts[i] += gpu_parts(attempt->revision->spec->run.resources.gpu_share);
+            parts[i] += attempt_gpu_parts(attempt);
             ASSERT(parts[i] <= GPU_PARTS);
         }
     }
@@ -174,14 +174,14 @@ static void check_agent(const struct engine *engine, const struct agent *agent)
     ASSERT(agent->prefetched == prefetched);
     ASSERT(agent->used_gpus == gpus);
     ASSERT(memcmp(agent->used_gpu_parts, parts, sizeof parts) == 0);
-    ASSERT(agent->node->failures.len <= NODE_FAILURES_MAX);
+    ASSERT(agent->node->failures.len <= PLACE_FAILURES_MAX);
     ASSERT(list_node_is_linked(&agent->node->watched_node)
            || !(agent->drained || agent_is_avoided(agent)
                 || agent->node->failures.len > 0));
     for (size_t i = 0; i < agent->node->failures.len; i++) {
-        const struct node_failure *failure = &agent->node->failures.ptr[i];
+        const struct failure *failure = &agent->node->failures.ptr[i];
         ASSERT(failure->attempt <= failure->trial->attempts);
-        ASSERT(failure->trial->failed_on == agent->node);
+        ASSERT(trial_failed_on(failure->trial, agent->node));
     }
     ASSERT(agent->expected == heap_node_is_queued(&agent->lease_node));
     ASSERT(agent->peer == 0 || map_u64_get(&engine->peers, agent->peer) == agent);

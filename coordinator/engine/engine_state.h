@@ -11,6 +11,7 @@
 #include "base/heap.h"
 #include "base/list.h"
 #include "base/map.h"
+#include "coordinator/engine/agents/blame.h"
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/trials/joined.h"
 #include "coordinator/pool/pool.h"
@@ -80,7 +81,9 @@ struct attempt {
     uint64_t seq;          /* entries up to here are recorded */
     uint64_t log_bytes;    /* log bytes up to here are recorded */
     uint64_t gpu_mask;
-    int64_t stop_step; /* at which a rule stopped it */
+    bool has_shared_gpu; /* with another attempt, at any time */
+    bool has_whole_gpu;  /* although its file may ask for a fraction */
+    int64_t stop_step;   /* at which a rule stopped it */
     struct advice advice;
     struct reducer seen;  /* of the objective … */
     struct reducer *more; /* … and of what else the sweep gathers; owned */
@@ -109,6 +112,14 @@ struct tally {
     uint32_t times;
 };
 
+/* The GPUs that a trial gets after it ran out of their memory; see gpu_wait.c. */
+enum gpu_need {
+    GPU_ANY,
+    GPU_WHOLE, /* without other trials */
+    GPU_FREE   /* without other people's processes either */
+};
+#define GPU_WAIT_MINUTES 60
+
 /* What an open trial remembers of the attempts that counted against its limits. */
 struct past {
     struct trial *trial;
@@ -117,52 +128,75 @@ struct past {
     struct heap_node node;     /* … and in sweep.holds while it is */
     int64_t until_ms;          /* wall clock: not given out before */
     int64_t backoff_ms;        /* nor is the wait longer than this */
+    enum gpu_need awaits;      /* while held; GPU_ANY: the end of its backoff */
 };
 
-/* What a failed trial waits for before it runs on a second node; see blame.c. */
+/* What a failed trial waits for before it runs at another place; see moves.c. */
 enum move_wait {
     MOVE_NONE,
     MOVE_AWAITS_SLOT,
     MOVE_AWAITS_JOB
 };
 
-/* A failed attempt that its node may have caused. */
-struct node_failure {
+/* What has succeeded at a failure's place since. */
+enum failure_state {
+    FAILURE_OPEN,     /* nothing */
+    FAILURE_OUTLIVED, /* only trials that started before it */
+    FAILURE_CLEARED
+};
+
+/* A failed attempt that its place may have caused. */
+struct failure {
     struct trial *trial;
     const struct agent *agent;
     uint32_t attempt;
-    uint64_t node_ends;     /* as in its attempt */
-    bool is_before_success; /* on the node … */
-    bool is_cleared;        /* … of a trial that did not start earlier */
-    bool is_nodes_fault;    /* the node was faulty until a success */
+    uint64_t node_ends; /* as in its attempt */
+    enum failure_state state;
+    enum blame blame;
     /* not recorded: */
-    bool has_reported; /* its objective */
+    bool has_trained; /* it reported its objective, or ran for long */
     enum move_wait wait;
 };
 
-/* The machine of a batch job. An agent outside a job is a node of its own, as it may
- * have its own GPUs and environment. */
-struct compute_node {
+enum place_health {
+    PLACE_UNPROVEN,
+    PLACE_PROVEN, /* a trial has succeeded there */
+    PLACE_FAULTY  /* trials fail there that succeed elsewhere */
+};
+
+/* How a place that fails often is used until its trials have run elsewhere. */
+enum suspicion {
+    SUSPICION_NONE,
+    SUSPICION_AVOIDED, /* it gets only what no other place can run */
+    SUSPICION_IDLE     /* it gets nothing, as a job on another node is expected */
+};
+
+/* Where attempts run: a node, or one GPU of an agent. A node is the machine of a batch
+ * job. An agent outside a job is a node of its own, as it may have its own GPUs and
+ * environment. */
+struct place {
     char *name;
+    uint64_t gpu; /* the device's bit; 0: it is a node */
     VEC(struct agent *) agents;
-    VEC(struct node_failure) failures;       /* oldest first, one per trial */
-    const struct compute_node *succeeded_on; /* one of those trials did; NULL: none */
-    uint64_t ends; /* of attempts; tells which of two started later */
-    bool is_faulty;
+    VEC(struct failure) failures;     /* oldest first, one per trial */
+    const struct place *succeeded_on; /* one of those trials did; NULL: none */
+    uint64_t ends; /* of a node's attempts; tells which of two started later */
+    enum place_health health;
     int64_t failed_ms; /* wall clock: its last failure or quarantine */
     uint32_t pool;     /* whose newest job ran on this node alone; 0: none */
     /* not recorded: */
     struct list_node watched_node; /* in engine.watched */
     struct mono probe_at;
-    bool is_suspected;
-    bool awaits_job;  /* one of its failures does, and it idles meanwhile */
-    int64_t delay_ms; /* that job keeps a sweep from pausing or ending so long … */
+    enum suspicion suspicion;
+    int64_t delay_ms;       /* a job keeps a sweep from pausing or ending so long … */
     struct mono give_up_at; /* … until then, unless that is 0 */
     bool is_named;          /* in a warning that it may be faulty */
     uint32_t avoided_from;  /* the first job that should start elsewhere; 0: none … */
     struct mono submit_by;  /* … which is expected by then */
     bool is_unavoidable;    /* pools have not found another node */
 };
+
+typedef VEC(struct place *) place_list;
 
 /* An agent that could not prepare a sweep or was excluded from it (exclusion.c). */
 struct unprepared {
@@ -181,7 +215,7 @@ struct unprepared {
  * there. */
 #define SUSPECT_FAILURES       5u
 #define SUSPECT_FIRST_FAILURES 3u
-#define NODE_FAILURES_MAX      512u
+#define PLACE_FAILURES_MAX     512u
 /* Time until a suspected or faulty node gets a probe attempt. */
 #define PROBE_INTERVAL_MS ((int64_t)10 * 60 * MS_PER_S)
 
@@ -219,13 +253,15 @@ struct trial {
                           its point */
     bool lacked_space; /* one of its attempts failed on a full disk */
     bool takes_edits;  /* a repeat of `winnow confirm --current` */
-    bool stopped_alone;  /* a user cancelled its newest attempt */
-    bool cut_by_stop;    /* it was cancelled because its sweep was stopped */
-    bool excluded;       /* a user said that its result is to be ignored … */
-    bool was_excluded;   /* … now or at any time before */
-    bool fails_anywhere; /* it failed on two nodes, or exceeded its limits */
-    bool awaits_move;    /* not recorded: to a second node */
-    bool told;           /* not recorded: its joining the Pareto front was announced */
+    bool stopped_alone; /* a user cancelled its newest attempt */
+    bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
+    bool excluded;      /* a user said that its result is to be ignored … */
+    bool was_excluded;  /* … now or at any time before */
+    uint8_t blame;      /* enum blame of its last failure; BLAME_POINT stays */
+    uint8_t moves;      /* to another place */
+    uint8_t gpu_waits;  /* times that it was requeued for a GPU of its own */
+    uint8_t move_waits; /* not recorded: its failures that wait for a move */
+    bool told;          /* not recorded: its joining the Pareto front was announced */
     uint64_t run_key;
     int64_t assigned_ms; /* wall clock, of its newest attempt */
     uint64_t cursor;     /* its sampler's, after it; 0: it was enqueued */
@@ -235,14 +271,14 @@ struct trial {
     int64_t step;
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
-    struct joined *joined;          /* NULL unless attempts of it had checkpoints */
-    struct taken *taken;            /* see apply_taken.c; NULL: nothing */
-    struct attempt *live;           /* NULL: none */
-    struct compute_node *failed_on; /* first; NULL: none */
-    struct curve *curve;            /* of stop.metric; NULL: none needed or reported */
-    bool curve_old;                 /* the newest attempt has not reported yet */
-    int64_t curve_from;             /* steps below it are of attempts before */
-    struct past *past;              /* NULL: nothing counted yet, or it has ended */
+    struct joined *joined;       /* NULL unless attempts of it had checkpoints */
+    struct taken *taken;         /* see apply_taken.c; NULL: nothing */
+    struct attempt *live;        /* NULL: none */
+    place_list failed_on;        /* in order, so the first is a node */
+    struct curve *curve;         /* of stop.metric; NULL: none needed or reported */
+    bool curve_old;              /* the newest attempt has not reported yet */
+    int64_t curve_from;          /* steps below it are of attempts before */
+    struct past *past;           /* NULL: nothing counted yet, or it has ended */
     struct list_node queue_node; /* linked while queued, in sweep.queue or sweep.held */
     double x[];                  /* internal values in its revision's space */
 };
@@ -327,6 +363,13 @@ struct slot_share {
     uint32_t needs;   /* … this index in engine.needs */
 };
 
+/* Why a sweep with too many failures has not paused yet. */
+enum pause_state {
+    PAUSE_NOT_DUE,
+    PAUSE_DEFERRED,      /* their places may be at fault */
+    PAUSE_AWAITS_RESULTS /* running trials may succeed; no new ones start */
+};
+
 /* Warnings that an open sweep gives once, see engine_open.c. */
 enum open_warning {
     OPEN_NO_PARAMS,
@@ -408,7 +451,7 @@ struct sweep {
     /* not recorded: */
     uint32_t moves_waiting;  /* failed trials that wait for a second node */
     bool has_failed_repeats; /* see engine_conclude_trials */
-    bool is_pause_deferred;  /* see engine_check_failures */
+    enum pause_state pause;  /* see engine_check_failures */
     bool registering;        /* FX_REGISTER is out */
     struct knowledge *lent;  /* what FX_SUGGEST reads since `known` was rebuilt */
     bool suggesting;         /* FX_SUGGEST is out, the history is frozen */
@@ -416,6 +459,8 @@ struct sweep {
     double best_notified;    /* value of the best trial announced so far */
     uint32_t stops_sent;     /* bit for each stop_reason sent to all its attempts */
     bool idle_gpus_warned;   /* its trials leave a job's GPUs idle */
+    bool busy_gpu_warned;    /* a trial runs on a GPU that others use */
+    bool gpu_wait_warned;    /* a trial waits for a free one */
     bool unkept_warned;     /* an outdated agent discards the files of working copies */
     unsigned file_warnings; /* bits of those that became its tags, see kept_files.c */
     bool has_size_forecast; /* of its files; in a matrix only in the first cell */
@@ -469,9 +514,10 @@ struct agent {
     char *host;
     uint64_t boot;
     struct list attempts; /* live attempts given to it, also suspect ones */
-    struct compute_node *node;
-    bool is_failing;        /* its last attempt that ran to its end failed */
-    bool proven;            /* its process has run something well */
+    struct place *node;
+    place_list gpus; /* by device index, as far as attempts have ended on them; owned */
+    bool is_failing; /* its last attempt that ran to its end failed */
+    bool proven;     /* its process has run something well */
     bool quarantined;       /* gets nothing that others can run */
     char *quarantine_cause; /* why it is quarantined; NULL: no cause */
     bool drained;           /* by a user: gets nothing more */
@@ -499,9 +545,12 @@ struct agent {
     uint32_t used_whole; /* attempts that leave nothing to others: 0 or 1 */
     uint64_t used_memory, used_gpus;
     uint32_t used_gpu_parts[GPUS_PER_AGENT_MAX]; /* of each device, see gpu_share.h */
-    const struct sweep *keeps_for;               /* placement.c; NULL: no reservation */
-    struct mono seen;                            /* last word from it */
-    struct heap_node lease_node;                 /* in engine.leases while expected */
+    struct gpu_load gpu_load;
+    uint64_t gpus_left_out;        /* suspected or faulty, and no probe is due */
+    uint64_t gpus_reserved;        /* for trials that wait for a whole one */
+    const struct sweep *keeps_for; /* placement.c; NULL: no reservation */
+    struct mono seen;              /* last word from it */
+    struct heap_node lease_node;   /* in engine.leases while expected */
     struct agent_entry entry;
     struct map_u64 sweeps_sent; /* sweep << 32 | revision sent over this connection */
 };
@@ -580,8 +629,8 @@ struct engine {
     struct map_u64 peers; /* connection → struct agent */
     struct agent_index *index; /* the same agents by free capacity; owned */
     struct heap leases;
-    struct map_str nodes; /* name → struct compute_node */
-    struct list watched;  /* nodes with failures or changed agents */
+    struct map_str nodes; /* name → struct place */
+    struct list watched;  /* places with failures or changed agents */
     uint64_t next_run_key;
     uint32_t next_sweep, next_agent;
     struct pools pools;
@@ -620,9 +669,12 @@ struct engine {
     uint32_t prefetch_sweep;      /* sched.c: VISIT_PREFETCH is about this sweep … */
     struct resources prefetch_needs; /* … and attempts with these needs */
     VEC(struct agent *) late;        /* job_time.c */
-    /* blame.c: */
+    /* moves.c: */
     struct mono review_at;  /* of the watched nodes */
     uint32_t moves_waiting; /* of all sweeps */
+    /* gpu_wait.c: */
+    VEC(uint32_t) gpu_waiters; /* keys of sweeps whose trials may wait for a GPU */
+    VEC(struct agent *) gpu_reservers; /* agents with gpus_reserved */
     /* holds.c: */
     bool is_on_demand; /* as in engine_config */
     VEC(struct holder_link) holders;

@@ -371,7 +371,7 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
         cancel_outside(engine, &sweep->held, effects);
     }
     engine_conclude_trials(engine, sweep, effects);
-    if (sweep->is_pause_deferred) {
+    if (sweep->pause != PAUSE_NOT_DUE) {
         engine_check_failures(engine, sweep, effects);
     }
     if (sweep->state == SWEEP_RUNNING) {
@@ -443,7 +443,9 @@ print_nodes(const struct engine *engine, const struct sweep *sweep, struct strbu
         if (trial->state != TRIAL_FAILED || agent == NULL || !agent->in_job) {
             continue;
         }
-        const struct compute_node *nodes[] = { trial->failed_on, agent->node };
+        const struct place *nodes[] = {
+            trial->failed_on.len > 0 ? trial->failed_on.ptr[0] : NULL, agent->node
+        };
         for (size_t k = 0; k < ARRAY_LEN(nodes) && len < ARRAY_LEN(names); k++) {
             if (nodes[k] != NULL && !text_is_one_of(nodes[k]->name, names, len)) {
                 strbuf_addf(out, "%s%s", len > 0 ? ", " : " on ", nodes[k]->name);
@@ -460,12 +462,20 @@ void engine_check_failures(struct engine *engine,
     uint32_t failed = sweep->failed_since;
     uint32_t ended = sweep->ended_since;
     uint32_t moving = sweep->moves_waiting < failed ? sweep->moves_waiting : failed;
-    sweep->is_pause_deferred =
+    bool is_due =
         sweep->state == SWEEP_RUNNING && fails_too_often(sweep, failed, ended);
-    if (!sweep->is_pause_deferred || sweep->is_unheld || sweep->is_draining
+    sweep->pause = is_due ? PAUSE_DEFERRED : PAUSE_NOT_DUE;
+    if (!is_due || sweep->is_unheld || sweep->is_draining
         || !fails_too_often(sweep, failed - moving, ended - moving)
         || (ended - moving < FAILURES_SHARE_FROM + sweep->occupying
             && sweep_runs_first_trials(engine, sweep))) {
+        return;
+    }
+    /* A large batch or a broken GPU fails long before the first result. A pause would
+     * let the running trials finish too, so waiting for them costs nothing. */
+    if (sweep->live > 0 && sweep->spec->run.resources.gpus > 0
+        && sweep_repeats_failures(sweep) && !engine_has_on_demand(engine, sweep)) {
+        sweep->pause = PAUSE_AWAITS_RESULTS;
         return;
     }
     AUTO_STRBUF struct strbuf cause = STRBUF_INIT(CAUSE_BYTES_MAX);

@@ -263,7 +263,7 @@ struct event {
         struct pool_answer pool_said;
         bool disk_full;
         bool collecting;
-        bool leaving;   /* EV_HEARTBEAT: the agent is shutting down */
+        struct msg_heartbeat heartbeat;
         uint32_t want;  /* EV_WANT: attempts it takes now, in place of what it wanted */
         uint32_t claim; /* the number of the trial */
         const char *bye_cause;

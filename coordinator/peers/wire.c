@@ -51,7 +51,7 @@ static enum err_code read_heartbeat(struct wire_memory *memory,
     UNUSED(memory);
     UNUSED(err);
     event->kind = EV_HEARTBEAT;
-    event->as.leaving = wire_read_heartbeat(env->heartbeat).leaving;
+    event->as.heartbeat = wire_read_heartbeat(env->heartbeat);
     return ERR_OK;
 }
 

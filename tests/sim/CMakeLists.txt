@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # The whole cluster under a virtual clock; see docs/internals/simulation.md.
 add_library(sim_objects OBJECT
-  bundles.c commands.c coord.c derive.c digest.c disk.c faults.c folder.c frames.c home.c main.c net.c node.c
-  oracle.c oracle_aside.c oracle_checkpoint.c oracle_holds.c oracle_jobs.c oracle_keep.c oracle_promote.c oracle_records.c oracle_runs.c oracle_stop.c plan.c posted.c
+  bundles.c commands.c coord.c derive.c digest.c disk.c faults.c folder.c frames.c home.c lab.c main.c net.c node.c
+  oracle.c oracle_aside.c oracle_checkpoint.c oracle_holds.c oracle_jobs.c oracle_keep.c oracle_lab.c oracle_promote.c oracle_records.c oracle_runs.c oracle_stop.c plan.c posted.c
   prep.c proc.c receive.c sim.c site.c spool.c storage.c takeover.c trial_model.c users.c vfs.c
   workload.c)
 target_link_libraries(sim_objects PUBLIC samplers pruners agent agent_core coordinator store base_sys
@@ -27,6 +27,7 @@ add_test(NAME sim_front_after_retry COMMAND winnow-sim --seed 2140)
 add_test(NAME sim_patience_after_promotion COMMAND winnow-sim --seed 5036)
 add_test(NAME sim_checkpoint_came_back COMMAND winnow-sim --seed 5094)
 add_test(NAME sim_checkpoint_after_repeats COMMAND winnow-sim --seed 6782)
+add_test(NAME sim_prefetch_without_gpus COMMAND winnow-sim --seed 700267)
 add_test(NAME sim_made_up_end COMMAND winnow-sim --seed 8365 --jobs)
 add_test(NAME sim_stalled_hello COMMAND winnow-sim --seed 9408)
 add_test(NAME sim_collected_prefetch COMMAND winnow-sim --seed 10112 --commands)

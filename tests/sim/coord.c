@@ -23,6 +23,7 @@
 #include "tests/sim/digest.h"
 #include "tests/sim/frames.h"
 #include "tests/sim/keys.h"
+#include "tests/sim/lab.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/posted.h"
@@ -625,7 +626,7 @@ void coord_receive(struct sim *sim,
         break;
     case PACKET_HEARTBEAT:
         event = event_now(sim, EV_HEARTBEAT);
-        event.as.leaving = packet->as.leaving;
+        event.as.heartbeat.leaving = packet->as.leaving;
         break;
     case PACKET_BYE:
         TRACE(sim, "goodbye of agent %llu", node);
@@ -643,6 +644,7 @@ void coord_receive(struct sim *sim,
     if (sim->frames != NULL) {
         through_frames(sim, node, packet, &event);
     }
+    lab_add_load(sim, node, &event);
     event.peer = link;
     step(sim, &event);
     settle(sim);

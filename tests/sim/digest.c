@@ -325,7 +325,7 @@ compare_agents(struct compare *compare, const struct agent *a, const struct agen
            (int64_t)b->used_gpus);
     expect(compare, "node's failures", (int64_t)a->node->failures.len,
            (int64_t)b->node->failures.len);
-    expect(compare, "node is faulty", a->node->is_faulty, b->node->is_faulty);
+    expect(compare, "node's health", a->node->health, b->node->health);
     expect(compare, "agent aside", a->quarantined, b->quarantined);
     expect(compare, "agent drained", a->drained, b->drained);
     expect(compare, "agent's rest", a->node->failed_ms, b->node->failed_ms);

@@ -311,6 +311,14 @@ mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
   [==[return hello->boot == known->boot && known->pid != 0 && hello->pid != 0]==]
   [==[return hello->boot == known->boot && known->pid != 0 && hello->pid == 0]==])
 
+mutant(neighbor_not_blamed coordinator/engine/agents/blame.c
+  [==[SEEN_BUSY_GPU, BLAME_NEIGHBOR]==]
+  [==[SEEN_BUSY_GPU, BLAME_POINT]==])
+
+mutant(due_pause_starts_trials coordinator/engine/schedule/sched.c
+  [==[ && sweep->pause != PAUSE_AWAITS_RESULTS]==]
+  [==[ && true]==])
+
 # Failures cost no try at an agent that is quarantined, and only there.
 mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
   [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]

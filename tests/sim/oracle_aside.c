@@ -52,9 +52,13 @@ void oracle_check_taker(struct sim *sim, const struct record *record)
               "drain: %llx is given to an agent that is drained", named(record->key));
     check_rest(sim, health, record);
     struct o_trial *trial = oracle_trial(sim, record->key);
-    SIM_CHECK(sim, trial->moves_from != record->as.assigned.agent,
+    uint64_t gpus = record->as.assigned.gpu_mask;
+    SIM_CHECK(sim,
+              trial->moves_from != record->as.assigned.agent
+                  || (gpus != 0 && (gpus & trial->gpu_mask) == 0),
               "blame: %llx moves to where it failed", named(record->key));
     trial->moves_from = 0;
+    trial->gpu_mask = gpus;
 }
 
 static uint64_t bit_of(uint32_t agent)
@@ -69,7 +73,7 @@ bool oracle_moves(struct sim *sim, const struct record *record)
     last.attempt = trial->attempts;
     const struct o_attempt *attempt = oracle_attempt_known(sim->oracle, last);
     trial->moves_from = attempt != NULL ? attempt->agent : 0;
-    return trial->blames && trial->failed_at == bit_of(trial->moves_from);
+    return trial->blames && ++trial->moves <= 2;
 }
 
 static void blame_others(struct sim *sim, const struct o_trial *trial)

@@ -74,7 +74,9 @@ struct o_trial {
     uint64_t failed_at;        /* bits of the agents whose fault its failures may be */
     uint64_t ended_at;         /* number of the record of its newest attempt's end */
     bool blames;               /* … which failed as if it was the agent's fault */
-    uint32_t moves_from;       /* the agent that its next attempt must avoid; 0: none */
+    uint32_t moves;
+    uint64_t gpu_mask;   /* of its newest attempt */
+    uint32_t moves_from; /* the agent that its next attempt moves from; 0: none */
     double value;
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */
@@ -185,8 +187,11 @@ void oracle_learn(struct sim *sim,
                   const struct o_attempt *attempt,
                   const struct rec_ended *ended);
 void oracle_paused(struct sim *sim, const struct record *record);
-/* Whether the failed trial may be requeued to try a second node. */
+/* Whether the failed trial may be requeued to try another place. */
 bool oracle_moves(struct sim *sim, const struct record *record);
+/* oracle_lab.c: a sweep changes its state; an attempt is assigned. */
+void oracle_check_no_point_lost(struct sim *sim, const struct record *record);
+void oracle_check_pause_not_due(struct sim *sim, const struct record *record);
 /* oracle_stop.c: a stop or a rung of an attempt that runs, and how it ended. */
 void oracle_stop(struct sim *sim,
                  struct o_attempt *attempt,

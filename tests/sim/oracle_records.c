@@ -112,6 +112,7 @@ static void on_state(struct sim *sim, const struct record *record)
             || strcmp(record->cause, "every point tried") == 0)) {
         oracle_nobody_goes_on(sim, record->key.sweep);
     }
+    oracle_check_no_point_lost(sim, record);
     sweep->state = record->as.sweep_state.state;
     if (sweep_state_is_final(sweep->state)) {
         sweep->generation++; /* who stood by does not any more */
@@ -229,6 +230,7 @@ static void trial_again(struct sim *sim, const struct record *record)
     sweep->counts[trial->state] += one;
     trial->awaits = trial->state == TRIAL_RUNNING;
     trial->again = record->as.trial_state.by_user;
+    trial->moves = trial->again ? 0 : trial->moves;
     trial->failed_at = trial->again ? 0 : trial->failed_at;
     if (sweep->most > 0 && begun(sweep) > sweep->most) {
         sweep->most = begun(sweep);
@@ -353,6 +355,7 @@ static void on_assigned(struct sim *sim, const struct record *record)
               plan_has(&sim->plan, FAULT_CLOCK)
                   || record->time.ms >= trial->not_before_ms,
               "back-off: %llx is given out too early", named(record->key));
+    oracle_check_pause_not_due(sim, record);
     oracle_check_taker(sim, record);
     oracle_check_not_stranded(sim, old);
     struct o_attempt *attempt = oracle_attempt(sim->oracle, record->key);
@@ -540,11 +543,13 @@ static void on_ended(struct sim *sim, const struct record *record)
     const struct o_agent *health = oracle_health(sim, attempt->agent);
     bool is_aside = health != NULL && health->aside;
     SIM_CHECK(sim,
-              ended->end != END_FAILED || ended->counts || is_aside || ended->unprepared
+              ended->end != END_FAILED || ended->counts || is_aside
+                  || ended->gpu_out_of_memory || ended->unprepared
                   || ended->log_actions != 0,
               "retries: %llx failed and costs no try", named(record->key));
-    bool spared =
-        (ended->unprepared || ended->log_actions != 0 || is_aside) && !ended->counts;
+    bool spared = (ended->unprepared || ended->log_actions != 0 || is_aside
+                   || ended->gpu_out_of_memory)
+                  && !ended->counts;
     if (!spared
         && (ended->end == END_FAILED || ended->end == END_TIMEOUT
             || ended->end == END_EXITED)) {

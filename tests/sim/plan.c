@@ -3,6 +3,7 @@
  * Owns the odds. Does not know how a fault is done. */
 #include "tests/sim/plan.h"
 
+#include "tests/sim/lab.h"
 #include "tests/sim/sim.h"
 
 #define FAULT_NAME(suffix, name, low, high) [FAULT_##suffix] = (name),
@@ -120,7 +121,8 @@ void plan_make(struct sim *sim, uint64_t faults_mask)
     plan_commands(sim, faults_mask);
     /* Not the first, where every sweep fits. */
     bool bad = plan_has(plan, FAULT_BAD_AGENT) && plan->agents_len > 1;
-    plan->bad_agent = bad ? plan->agents_len - 1 : plan->agents_len;
+    plan->agents[plan->agents_len - 1].is_broken = bad;
+    lab_plan(sim);
 }
 
 bool plan_thins_points(const struct plan *plan)

@@ -65,6 +65,9 @@ struct plan_agent {
     uint32_t slots;
     uint32_t gpus; /* devices 0..gpus-1 */
     uint32_t nodes;
+    bool is_broken;       /* every program fails there … */
+    uint64_t broken_gpus; /* … or on these devices */
+    uint64_t busy_gpus;   /* other people use these at times */
     uint64_t spool_bytes_max;
 };
 
@@ -73,7 +76,8 @@ struct plan {
     int64_t pace_percent; /* of the times between faults */
     int64_t faults_ms;    /* they happen that long */
     size_t agents_len;
-    size_t bad_agent; /* every program fails there; agents_len: none */
+    bool is_quiet;     /* a lab (lab.h) whose agents and coordinator stay up */
+    bool always_fails; /* every program does, on its only agent */
     struct plan_agent agents[SIM_AGENTS_MAX];
     uint32_t sweeps;
     bool handed_on; /* one sweep, held by `parallel`, of trials longer than a lease */

@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "tests/sim/keys.h"
+#include "tests/sim/lab.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
 
@@ -140,14 +141,18 @@ static void proc_end(struct sim *sim, struct proc *proc, int32_t code, uint32_t 
         && !proc->signalled) {
         oracle_done(sim, proc);
     }
-    notice(sim, proc,
-           (struct proc_item){ .kind = ITEM_EXITED,
-                               .exited = { .term_sent = proc->term_sent,
-                                           .kill_sent = proc->kill_sent,
-                                           .signalled = proc->signalled,
-                                           .ended.exit_status = signal != 0 ? -1 : code,
-                                           .ended.checkpoint_changed = proc->saved,
-                                           .ended.signal = signal } });
+    notice(
+        sim, proc,
+        (struct proc_item){ .kind = ITEM_EXITED,
+                            .exited = { .term_sent = proc->term_sent,
+                                        .kill_sent = proc->kill_sent,
+                                        .signalled = proc->signalled,
+                                        .ended.exit_status = signal != 0 ? -1 : code,
+                                        .ended.checkpoint_changed = proc->saved,
+                                        .ended.gpu_was_busy = proc->gpu_was_busy,
+                                        .ended.gpu_out_of_memory =
+                                            proc->gpu_out_of_memory && !proc->term_sent,
+                                        .ended.signal = signal } });
 }
 
 static void on_exit_due(struct sim *sim, uint64_t number, uint64_t unused)
@@ -270,11 +275,10 @@ struct proc *proc_start(struct sim *sim,
     proc->key = start->key;
     proc->gpu_mask = start->as.start.gpu_mask;
     proc->plan = trial_plan_of(sim, start->key);
-    if (node == sim->plan.bad_agent) {
-        proc->plan.kind = proc->plan.notes ? TRIAL_NO_EXEC : TRIAL_FAILS;
-        proc->plan.points = 0;
-        proc->plan.tail_ms = 20;
-    }
+    lab_start(sim, proc);
+    TRACE(sim, "program of %llx has GPUs %llx, busy %llu, out of memory %llu",
+          key_pack(proc->key), proc->gpu_mask, proc->gpu_was_busy,
+          proc->gpu_out_of_memory);
     struct folders *folders = node_folders(sim, node, start->key);
     if (folders != NULL && start->as.start.fresh) {
         folder_remove(folders, start->key);

@@ -37,6 +37,7 @@ struct proc {
     uint64_t serial;
     struct attempt_key key;
     uint64_t gpu_mask;
+    bool gpu_was_busy, gpu_out_of_memory;
     struct trial_plan plan;
     enum proc_state state;
     uint32_t printed; /* steps, those of the checkpoint it began with included */

@@ -91,6 +91,7 @@ struct sim_posted {
 struct sim {
     uint64_t seed;
     struct plan plan;
+    uint64_t busy_gpus[SIM_AGENTS_MAX]; /* now; see lab.h */
     int64_t now_ns;
     struct heap timers;
     uint64_t timers_made;

@@ -145,11 +145,12 @@ static char *file_text(const struct sweep_file *file)
     return strbuf_take(&text);
 }
 
-static void make_budget(struct sweep_file *file, struct rng *rng)
+static void make_budget(const struct sim *sim, struct sweep_file *file, struct rng *rng)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(256);
     strbuf_adds(&text, "failures: {max: 100%, first: ");
-    strbuf_adds(&text, rng_chance(rng, 0.15) ? "3}" : "1000}");
+    strbuf_adds(&text,
+                rng_chance(rng, 0.15) || sim->plan.always_fails ? "3}" : "1000}");
     bool trials = !file->grid || rng_chance(rng, 0.3);
     bool timed = !trials && rng_chance(rng, 0.2);
     if (trials) {
@@ -177,14 +178,14 @@ static void make_patience(struct sim *sim, struct sweep_file *file, size_t numbe
     }
 }
 
-static void make_run(struct sweep_file *file, struct rng *rng)
+static void make_run(const struct sim *sim, struct sweep_file *file, struct rng *rng)
 {
     file->knobs.grace = (int)rng_between(rng, 1, 5);
     file->knobs.limit = (int)rng_between(rng, 20, 60);
     if (rng_chance(rng, 0.5)) {
         file->knobs.parallel = (int)rng_between(rng, 1, 6);
     }
-    if (rng_chance(rng, 0.4)) {
+    if (rng_chance(rng, sim->plan.is_quiet ? 0.8 : 0.4)) {
         file->knobs.gpus = (int)rng_between(rng, 1, 2);
     }
     file->retry = mem_printf("failed: %d, lost: %d, timeout: %d, backoff: %ds",
@@ -320,8 +321,8 @@ static void file_make(struct sim *sim, struct sweep_file *file, size_t number)
     file->head = mem_printf("sweep: 1\nname: %s\ncommand: 'true {a}'\n"
                             "search: {sampler: %s, seed: %d}\n",
                             file->name, make_sampler(sim, file, number), seed);
-    make_budget(file, &rng);
-    make_run(file, &rng);
+    make_budget(sim, file, &rng);
+    make_run(sim, file, &rng);
     if (sim->plan.handed_on) {
         file->knobs.parallel = (int)rng_between(&rng, 4, 7);
         file->knobs.gpus = 0;

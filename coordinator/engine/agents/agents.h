@@ -102,47 +102,70 @@ const struct unprepared *agent_lacks(const struct engine *engine,
                                      const struct agent *agent,
                                      const struct sweep *sweep);
 
-/* ---- blame.c: runs failed trials on a second node. */
+/* ---- moves.c: runs failed trials on another node or GPU. */
 
-bool node_fails_often(const struct compute_node *node);
+/* How much a failure at a place would say about the trial. */
+enum trust {
+    TRUST_NONE,
+    TRUST_FAILING,
+    TRUST_UNTRIED,
+    TRUST_HAS_WORKED, /* but trials have failed since */
+    TRUST_WORKS
+};
+
+enum trust place_trust(const struct place *place, const struct agent *agent);
+enum trust gpu_trust(const struct agent *agent, unsigned device);
+/* A single command may not be safe to repeat, and servers replace their workers. */
+bool sweep_repeats_failures(const struct sweep *sweep);
+bool place_fails_often(const struct place *place);
 void failure_set_wait(struct engine *engine,
-                      struct node_failure *failure,
+                      struct failure *failure,
                       enum move_wait wait);
 /* Decides which of its failed trials are to move, and whether it is suspected. */
-void node_review(struct engine *engine, struct compute_node *node);
-/* Starts those for which a slot is free. */
-void node_move_trials(struct engine *engine,
-                      struct compute_node *node,
-                      struct effects *effects);
+void place_review(struct engine *engine, struct place *place);
+void agent_review_places(struct engine *engine, const struct agent *agent);
+/* Starts the trials for which a slot is free. */
+void place_move_trials(struct engine *engine,
+                       struct place *place,
+                       struct effects *effects);
 /* The suspected node, if the sweep's failed trials wait for a job on another; or NULL.
  */
-const struct compute_node *sweep_only_node(const struct engine *engine,
-                                           const struct sweep *sweep);
+const struct place *sweep_only_node(const struct engine *engine,
+                                    const struct sweep *sweep);
 /* Whether the sweep has several agents, and one still runs a trial that it got before
  * anything failed there, or one of the sweep's first. */
 bool sweep_runs_first_trials(const struct engine *engine, const struct sweep *sweep);
 /* Whether trials on other nodes may yet show that its failure was not its own. */
 bool may_be_the_nodes_fault(const struct engine *engine, const struct trial *trial);
 
-/* ---- node_failures.c: tracks which trials failed on each node. */
+/* ---- places.c: tracks which trials failed on each node and GPU. */
 
+/* The bits of enum evidence that do not depend on other attempts' results. */
+unsigned attempt_evidence(const struct attempt *attempt, const struct rec_ended *ended);
+/* NULL: the trial has no failure that counts against the place. */
+struct failure *place_find_failure(const struct place *place,
+                                   const struct trial *trial);
+bool trial_failed_on(const struct trial *trial, const struct place *place);
+uint64_t trial_failed_gpus(const struct trial *trial, const struct agent *agent);
+/* Whether a trial of the agent's current process has succeeded there. */
+bool place_is_proven(const struct place *place, const struct agent *agent);
 /* A new process of the agent has started. */
 void node_add_agent(struct engine *engine,
                     struct agent *agent,
                     const struct rec_agent *started);
-void node_destroy(struct compute_node *node);
-/* Has the node reviewed in this step. */
-void node_watch(struct engine *engine, struct compute_node *node);
+void place_destroy(struct place *place);
+/* Has the place reviewed in this step. */
+void place_watch(struct engine *engine, struct place *place);
 /* Call while the attempt is still live. */
-void node_note_end(struct engine *engine,
-                   const struct attempt *attempt,
-                   const struct rec_ended *ended,
-                   struct wall time);
+void places_note_end(struct engine *engine,
+                     const struct attempt *attempt,
+                     const struct rec_ended *ended,
+                     struct wall time);
 /* Forget earlier failures, whose cause the user may have fixed. */
-void nodes_forget_trial(struct engine *engine, struct trial *trial);
-void nodes_forget_sweep(struct engine *engine, const struct sweep *sweep);
+void places_forget_trial(struct engine *engine, struct trial *trial);
+void places_forget_sweep(struct engine *engine, const struct sweep *sweep);
 /* Sets probe_at from failed_ms; also called after a restart. */
-void node_schedule_probe(const struct engine *engine, struct compute_node *node);
+void place_schedule_probe(const struct engine *engine, struct place *place);
 void agent_set_quarantined(struct engine *engine,
                            struct agent *agent,
                            bool quarantined,
@@ -178,11 +201,11 @@ void outdated_warn_unused(struct engine *engine,
                           struct sweep *sweep,
                           struct effects *effects);
 
-/* ---- quarantine.c: keeps trials off suspected and faulty nodes. */
+/* ---- quarantine.c: keeps trials off suspected and faulty nodes and GPUs. */
 
-/* Reviews the nodes, moves their failed trials, and quarantines or releases their
+/* Reviews the places, moves their failed trials, and quarantines or releases their
  * agents. Idempotent. */
-void engine_watch_nodes(struct engine *engine, struct effects *effects);
+void engine_watch_places(struct engine *engine, struct effects *effects);
 /* The agent, connected or within its lease, may run attempts of the sweep. */
 bool agent_can_run(const struct engine *engine,
                    const struct agent *agent,

@@ -200,7 +200,11 @@ void engine_on_heartbeat(struct engine *engine,
                          struct effects *effects)
 {
     struct agent *agent = engine_heard(engine, event, effects);
-    if (agent != NULL && event->as.leaving) {
+    if (agent != NULL && agent->gpu_mask != 0) {
+        agent->gpu_load = event->as.heartbeat.gpu_load;
+        agent_reindex(agent);
+    }
+    if (agent != NULL && event->as.heartbeat.leaving) {
         agent->leaving = true;
         agent_reindex(agent);
         engine_mark_all_dirty(engine);
@@ -527,6 +531,7 @@ static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
     agent->cpus = hello->cpus;
     agent->memory_bytes = hello->memory_bytes;
     agent->gpu_mask = hello->gpu_mask;
+    agent->gpu_load = hello->gpu_load;
     agent->nodes = hello->nodes > 1 ? hello->nodes : 1;
     agent->only_sweep = hello->only_sweep;
     agent->wanted = 0;
@@ -597,7 +602,7 @@ void engine_on_hello(struct engine *engine,
     note_job(engine, agent, hello->job);
     agent->holder = hello->holder != NULL ? holder_id(hello->holder) : 0;
     agent_find_group(engine, agent);
-    node_watch(engine, agent->node);
+    place_watch(engine, agent->node);
     agent->in_job = agent->job != 0 || hello->job_id != NULL;
     agent->job_ms = hello->job_ms;
     agent->deadline = mono_add_ms(engine->now, hello->left_ms);

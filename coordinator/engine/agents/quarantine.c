@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* quarantine.c – keeps trials off suspected and faulty nodes.
+/* quarantine.c – keeps trials off suspected and faulty nodes and GPUs.
  *
  * A node is faulty if it fails often and one of those trials has succeeded elsewhere
- * (blame.c). Its agents are quarantined until a trial succeeds there. They get nothing
- * that another agent can run, except for one probe attempt after PROBE_INTERVAL_MS. */
+ * (moves.c). Its agents are quarantined until a trial succeeds there. They get nothing
+ * that another agent can run, except for one probe attempt after PROBE_INTERVAL_MS.
+ * A GPU is left out in the same way. */
 #include "coordinator/engine/agents/agents.h"
 
 #include "base/assert.h"
@@ -47,7 +48,7 @@ bool agent_can_run(const struct engine *engine,
 /* `avoided` may be NULL. */
 static bool others_can_outside(const struct engine *engine,
                                const struct agent *agent,
-                               const struct compute_node *avoided,
+                               const struct place *avoided,
                                const struct sweep *sweep)
 {
     for (size_t i = 0; i < engine->leases.len; i++) {
@@ -113,7 +114,7 @@ bool unprepared_requeues(const struct engine *engine, const struct attempt *atte
 
 bool agent_is_avoided(const struct agent *agent)
 {
-    return agent->quarantined || agent->node->is_suspected;
+    return agent->quarantined || agent->node->suspicion != SUSPICION_NONE;
 }
 
 /* Those return when the user resumes the sweep, so a faulty node must not use up its
@@ -136,14 +137,17 @@ bool agent_rests(const struct engine *engine,
         engine->now.ns >= agent->node->probe_at.ns && list_is_empty(&agent->attempts);
     const struct unprepared *lacks = agent_lacks(engine, agent, sweep);
     return !agent_is_eligible(agent, sweep) || (lacks != NULL && lacks->excluded)
+           || agent_yields_to_free_gpus(engine, agent, sweep)
            || (agent->is_late && !agent_has_time(engine, agent, sweep, 1))
-           || (agent->node->is_suspected && agent->node->awaits_job && !probe)
+           || (agent->node->suspicion == SUSPICION_IDLE && !probe)
            || (agent->quarantined && !probe && has_excluded_agents(sweep))
            || (((agent_is_avoided(agent) && !probe) || lacks != NULL)
-               && others_can_outside(
-                   engine, agent,
-                   lacks == NULL && agent->node->is_suspected ? agent->node : NULL,
-                   sweep));
+               && others_can_outside(engine, agent,
+                                     lacks == NULL
+                                             && agent->node->suspicion != SUSPICION_NONE
+                                         ? agent->node
+                                         : NULL,
+                                     sweep));
 }
 
 void engine_recall_waiting(struct engine *engine,
@@ -165,7 +169,7 @@ void engine_recall_waiting(struct engine *engine,
 /* ---- verdicts ---- */
 
 /* Names no sweep, as all users see an agent's state. */
-static char *print_evidence(const struct compute_node *node)
+static char *print_evidence(const struct place *node)
 {
     return mem_printf("trials keep failing on %.*s, and one of them succeeded on %.*s",
                       NAME_BYTES_SHOWN, node->name, NAME_BYTES_SHOWN,
@@ -175,7 +179,7 @@ static char *print_evidence(const struct compute_node *node)
 static void
 record_verdict(struct engine *engine, struct agent *agent, struct effects *effects)
 {
-    bool is_faulty = agent->node->is_faulty;
+    bool is_faulty = agent->node->health == PLACE_FAULTY;
     AUTO_FREE char *cause = is_faulty ? print_evidence(agent->node)
                                       : mem_strdup("its node is no longer at fault");
     struct record record = { .kind = REC_AGENT_STATE,
@@ -192,10 +196,10 @@ record_verdict(struct engine *engine, struct agent *agent, struct effects *effec
 }
 
 /* A small sweep ends before there are enough failures for a quarantine. */
-static void name_suspect(struct compute_node *node, struct effects *effects)
+static void name_suspect(struct place *node, struct effects *effects)
 {
-    if (node->is_suspected && node->succeeded_on != NULL && node->failures.len > 0
-        && !node->is_faulty && !node->is_named) {
+    if (node->suspicion != SUSPICION_NONE && node->succeeded_on != NULL
+        && node->failures.len > 0 && node->health != PLACE_FAULTY && !node->is_named) {
         node->is_named = true;
         engine_warn(
             effects, node->failures.ptr[0].trial->sweep->holder,
@@ -205,14 +209,15 @@ static void name_suspect(struct compute_node *node, struct effects *effects)
 }
 
 static void
-judge_node(struct engine *engine, struct compute_node *node, struct effects *effects)
+judge_node(struct engine *engine, struct place *node, struct effects *effects)
 {
-    bool is_new = !node->is_faulty && node->succeeded_on != NULL && node->agents.len > 0
-                  && node->agents.ptr[0]->only_sweep == 0 && node_fails_often(node);
+    bool is_new = node->health != PLACE_FAULTY && node->succeeded_on != NULL
+                  && node->agents.len > 0 && node->agents.ptr[0]->only_sweep == 0
+                  && place_fails_often(node);
     if (is_new) {
         AUTO_FREE char *cause = print_evidence(node);
         struct agent *newest = node->agents.ptr[node->agents.len - 1];
-        node->is_faulty = true;
+        node->health = PLACE_FAULTY;
         record_verdict(engine, newest, effects);
         engine_notify_quarantine(newest, cause, effects);
     }
@@ -220,7 +225,8 @@ judge_node(struct engine *engine, struct compute_node *node, struct effects *eff
         struct agent *agent = node->agents.ptr[i];
         /* A job that starts when a probe is due is that probe. */
         bool applies = agent->expected && mono_before(engine->now, node->probe_at);
-        if (agent->quarantined ? !node->is_faulty : node->is_faulty && applies) {
+        if (agent->quarantined ? node->health != PLACE_FAULTY
+                               : node->health == PLACE_FAULTY && applies) {
             record_verdict(engine, agent, effects);
         }
     }
@@ -228,7 +234,7 @@ judge_node(struct engine *engine, struct compute_node *node, struct effects *eff
 
 /* Returns whether one of the node's agents is avoided or drained. */
 static bool recall_from_node(struct engine *engine,
-                             const struct compute_node *node,
+                             const struct place *node,
                              struct effects *effects)
 {
     bool found = false;
@@ -245,19 +251,49 @@ static bool recall_from_node(struct engine *engine,
     return found;
 }
 
-void engine_watch_nodes(struct engine *engine, struct effects *effects)
+static bool place_is_avoided(const struct place *place)
+{
+    return place->health == PLACE_FAULTY || place->suspicion != SUSPICION_NONE;
+}
+
+/* Returns whether the GPU is avoided. It is named only if its agent works otherwise. */
+static bool
+leave_out_gpu(const struct engine *engine, struct place *place, struct effects *effects)
+{
+    struct agent *agent = place->agents.ptr[0];
+    bool is_left_out =
+        place_is_avoided(place) && mono_before(engine->now, place->probe_at);
+    if (is_left_out != ((agent->gpus_left_out & place->gpu) != 0)) {
+        agent->gpus_left_out ^= place->gpu;
+        agent_reindex(agent);
+    }
+    if (place->health == PLACE_FAULTY && !place->is_named && agent->proven
+        && gpus_in(agent->gpu_mask) > 1) {
+        place->is_named = true;
+        engine_warn(effects, agent->holder,
+                    mem_printf("%s seems to be faulty and is left out: a trial that "
+                               "failed on it succeeded on another GPU",
+                               place->name));
+    }
+    return place_is_avoided(place);
+}
+
+void engine_watch_places(struct engine *engine, struct effects *effects)
 {
     if (mono_before(engine->now, engine->review_at)) {
         return;
     }
     LIST_FOREACH_SAFE (link, next, &engine->watched) {
-        struct compute_node *node =
-            container_of(link, struct compute_node, watched_node);
-        judge_node(engine, node, effects);
-        name_suspect(node, effects);
-        node_review(engine, node);
-        node_move_trials(engine, node, effects);
-        if (!recall_from_node(engine, node, effects) && node->failures.len == 0) {
+        struct place *place = container_of(link, struct place, watched_node);
+        if (place->gpu == 0) {
+            judge_node(engine, place, effects);
+            name_suspect(place, effects);
+        }
+        place_review(engine, place);
+        place_move_trials(engine, place, effects);
+        bool is_avoided = place->gpu != 0 ? leave_out_gpu(engine, place, effects)
+                                          : recall_from_node(engine, place, effects);
+        if (!is_avoided && place->failures.len == 0) {
             list_remove(&engine->watched, link);
         }
     }
@@ -269,12 +305,10 @@ bool engine_next_probe(const struct engine *engine, struct mono *at_out)
     bool any = engine->moves_waiting > 0;
     *at_out = engine->review_at;
     LIST_FOREACH (link, &engine->watched) {
-        const struct compute_node *node =
-            container_of(link, struct compute_node, watched_node);
-        if ((node->is_faulty || node->is_suspected)
-            && mono_before(engine->now, node->probe_at)
-            && (!any || mono_before(node->probe_at, *at_out))) {
-            *at_out = node->probe_at;
+        const struct place *place = container_of(link, struct place, watched_node);
+        if (place_is_avoided(place) && mono_before(engine->now, place->probe_at)
+            && (!any || mono_before(place->probe_at, *at_out))) {
+            *at_out = place->probe_at;
             any = true;
         }
     }

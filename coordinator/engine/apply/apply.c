@@ -195,7 +195,11 @@ static void shift_waits(struct engine *engine, int64_t shift_ms)
     size_t pos = 0;
     void *node = NULL;
     while (map_str_next(&engine->nodes, &pos, NULL, &node)) {
-        ((struct compute_node *)node)->failed_ms += shift_ms;
+        ((struct place *)node)->failed_ms += shift_ms;
+    }
+    LIST_FOREACH (link, &engine->watched) {
+        struct place *place = container_of(link, struct place, watched_node);
+        place->failed_ms += place->gpu != 0 ? shift_ms : 0;
     }
     for (size_t i = 0; i < engine->active.len; i++) {
         struct sweep *sweep = engine->active.ptr[i];
@@ -316,7 +320,7 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
     if (to == SWEEP_RUNNING) {
         unprepared_forget(sweep);
         if (!sweep->paused_by_user) {
-            nodes_forget_sweep(engine, sweep);
+            places_forget_sweep(engine, sweep);
         }
         sweep->running_since_ms = record->time.ms;
         if (ended) {
@@ -382,7 +386,7 @@ apply_agent_state(struct engine *engine, const struct record *record, struct err
     engine_mark_all_dirty(engine);
     agent->drained = said->drained;
     agent_reindex(agent);
-    node_watch(engine, agent->node);
+    place_watch(engine, agent->node);
     if (said->aside == agent->quarantined) {
         return ERR_OK;
     }
@@ -502,9 +506,12 @@ apply_trial_state(struct engine *engine, const struct record *record, struct err
         code = trial_move(trial, to->state, err);
         trial->has_value = false; /* what its own run had */
     } else {
+        if (trial->state == TRIAL_FAILED) {
+            trial->moves++;
+        }
         code = trial_retry(trial, to, err);
         if (to->by_user) {
-            nodes_forget_trial(engine, trial);
+            places_forget_trial(engine, trial);
         }
     }
     if (code == ERR_OK) {
@@ -657,6 +664,7 @@ static void trial_destroy(struct trial *trial)
     }
     past_destroy(trial->past);
     attempt_free(trial->live);
+    vec_fini(&trial->failed_on);
     mem_free(trial->more);
     joined_destroy(trial->joined);
     taken_destroy(trial->taken);

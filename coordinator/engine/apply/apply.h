@@ -81,6 +81,11 @@ void past_uncount(struct trial *trial,
 void past_reset(struct trial *trial, enum retry_cause cause);
 /* Delays a queued trial by its back-off, if any, which began at `since`. */
 void past_hold(struct engine *engine, struct trial *trial, struct wall since);
+void past_hold_for(struct engine *engine,
+                   struct trial *trial,
+                   enum gpu_need awaits,
+                   struct wall since,
+                   int64_t wait_ms);
 /* Puts the trial at the head of its sweep's queue. */
 void queue_add_head(struct trial *trial);
 /* Removes a queued trial from its queue or back-off list. */
@@ -95,7 +100,7 @@ void past_add_evidence(const struct attempt *attempt,
 /* After a restart: recomputes each back-off's deadline from the wall clock. */
 void engine_resume_holds(struct engine *engine);
 /* Makes trials whose back-off has expired available for assignment. */
-void engine_release_holds(struct engine *engine);
+void engine_release_holds(struct engine *engine, struct effects *effects);
 
 /* ---- apply_edit.c: revisions of a sweep's file. */
 

@@ -159,6 +159,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     trial->assigned_ms = record->time.ms;
     trial->live = attempt;
     trial->curve_old = true;
+    attempt_note_sharing(attempt);
     list_add_tail(&agent->attempts, &attempt->agent_node);
     attempt_count(attempt);
     return ERR_OK;
@@ -253,12 +254,18 @@ static enum err_code apply_adopted(struct attempt *attempt,
     return code;
 }
 
+static bool was_crowded_out(const struct rec_ended *ended)
+{
+    return ended->gpu_out_of_memory && !ended->counts;
+}
+
 /* Another trial at that point would hardly end better. */
 static bool is_at_fault(const struct rec_ended *ended)
 {
     bool by_itself = ended->end == END_EXITED || ended->end == END_FAILED
                      || ended->end == END_TIMEOUT || ended->end == END_OOM;
-    return by_itself && !ended->unprepared
+    return by_itself && !ended->unprepared && !was_crowded_out(ended)
+           && !(ended->gpu_out_of_memory && ended->gpu_was_busy)
            && (ended->log_actions & LOG_EXCLUDE_AGENT) == 0;
 }
 
@@ -309,7 +316,8 @@ static enum err_code apply_ended(struct engine *engine,
     int32_t rung = ended->standby ? attempt->stop_rung : -1;
     enum retry_cause cause = retry_cause_of(ended->end);
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
-    node_note_end(engine, attempt, ended, record->time);
+    enum gpu_need need = attempt->has_shared_gpu ? GPU_WHOLE : GPU_FREE;
+    places_note_end(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
         joined_take_end(attempt, record);
     }
@@ -352,6 +360,9 @@ static enum err_code apply_ended(struct engine *engine,
     if (code == ERR_OK && counts && trial->state == TRIAL_QUEUED) {
         past_count(trial, agent, cause);
         past_hold(engine, trial, record->time);
+    } else if (code == ERR_OK && was_crowded_out(ended)
+               && trial->state == TRIAL_QUEUED) {
+        trial_await_gpu(engine, trial, need, record->time);
     }
     if (code == ERR_OK && trial_state_is_final(trial->state)) {
         sweep_learn(trial->sweep, trial);

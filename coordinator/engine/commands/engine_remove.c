@@ -63,7 +63,7 @@ void engine_remove_end(struct engine *engine, const char *run_id, bool removed)
         sweep->leaving = false;
         return;
     }
-    nodes_forget_sweep(engine, sweep);
+    places_forget_sweep(engine, sweep);
     if (sweep->matrix != NULL) {
         cell_leave(engine, sweep);
     }

@@ -87,6 +87,14 @@ bool why_budget(const struct asking *ask)
 bool why_paused(const struct asking *ask)
 {
     const struct sweep *sweep = ask->sweep;
+    if (sweep->pause == PAUSE_AWAITS_RESULTS) {
+        because(ask, EXPLAIN_PAUSED,
+                mem_printf(
+                    "%u trials failed; no new ones start unless running trials succeed",
+                    sweep->failed_since),
+                mem_printf("winnow failures %s", ask->name));
+        return true;
+    }
     if (sweep->state != SWEEP_PAUSED) {
         return false;
     }
@@ -169,18 +177,19 @@ bool why_shutting_down(const struct asking *ask)
 bool why_second_node(const struct asking *ask)
 {
     const struct trial *trial = ask->trial;
-    const struct compute_node *node = trial == NULL
-                                          ? sweep_only_node(ask->engine, ask->sweep)
-                                      : trial->awaits_move ? trial->failed_on
-                                                           : NULL;
+    const struct place *node = trial == NULL ? sweep_only_node(ask->engine, ask->sweep)
+                               : trial->move_waits > 0
+                                   ? trial->failed_on.ptr[trial->failed_on.len - 1]
+                                   : NULL;
     if (node != NULL) {
         AUTO_FREE char *limit = mem_printf(" up to %lld minutes",
                                            (long long)(node->delay_ms / MS_PER_S / 60));
         because(ask, EXPLAIN_SECOND_NODE,
-                mem_printf("%s failed on %s; waiting%s for a second node, in case that "
+                mem_printf("%s failed on %s; waiting%s for a second %s, in case that "
                            "one is faulty",
                            trial != NULL ? "it" : "trials", node->name,
-                           node->delay_ms > 0 ? limit : ""),
+                           node->delay_ms > 0 ? limit : "",
+                           node->gpu != 0 ? "GPU" : "node"),
                 mem_printf(
                     "if winnow failures %s shows a bug, use Ctrl-C or winnow pause %s",
                     ask->name, ask->name));
@@ -195,10 +204,35 @@ static long long seconds_left(const struct asking *ask, const struct heap_node *
     return (long long)((left_ms + MS_PER_S - 1) / MS_PER_S);
 }
 
+/* Returns the number of trials in question that wait for such a GPU. */
+static size_t why_gpu_wait(const struct asking *ask, enum gpu_need need)
+{
+    const struct past *past = ask->trial != NULL ? ask->trial->past : NULL;
+    size_t n = ask->trial == NULL ? sweep_awaiting(ask->sweep, need)
+                                  : past != NULL && past->held && past->awaits == need;
+    if (n > 0) {
+        because(ask, EXPLAIN_BACK_OFF,
+                need == GPU_FREE ? mem_printf(
+                    "%zu trial%s ran out of memory on a GPU that other processes use; "
+                    "waiting up to %d minutes for a free GPU",
+                    n, plural(n), GPU_WAIT_MINUTES)
+                                 : mem_printf("%zu trial%s ran out of memory on a "
+                                              "shared GPU; waiting to run alone",
+                                              n, plural(n)),
+                NULL);
+    }
+    return n;
+}
+
 bool why_back_off(const struct asking *ask)
 {
     const struct trial *trial = ask->trial;
     const struct sweep *sweep = ask->sweep;
+    size_t for_gpus = why_gpu_wait(ask, GPU_FREE);
+    for_gpus += why_gpu_wait(ask, GPU_WHOLE);
+    if (trial != NULL && for_gpus > 0) {
+        return true;
+    }
     if (trial != NULL && trial->past != NULL && trial->past->held) {
         because(ask, EXPLAIN_BACK_OFF,
                 mem_printf("retrying in %lld s; attempt %u ended: %s",
@@ -208,8 +242,8 @@ bool why_back_off(const struct asking *ask)
         return true;
     }
     const struct heap_node *first = heap_min(&sweep->holds);
-    if (trial == NULL && first != NULL) {
-        size_t n = sweep->holds.len;
+    if (trial == NULL && sweep->holds.len > for_gpus) {
+        size_t n = sweep->holds.len - for_gpus;
         because(ask, EXPLAIN_BACK_OFF,
                 mem_printf(
                     "%zu trial%s for run.retry.backoff; the next retry is in %lld s", n,

@@ -15,6 +15,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
+#include "coordinator/engine/schedule/schedule.h"
 
 /* What a doubling back-off grows to, unless the file says more to begin with. */
 #define BACKOFF_MS_MAX 60000
@@ -262,9 +263,21 @@ void past_hold(struct engine *engine, struct trial *trial, struct wall since)
     if (base_ms == 0 || !backs_off(end)) {
         return;
     }
+    past_hold_for(engine, trial, GPU_ANY, since,
+                  backoff_of(base_ms, trial->retries[retry_cause_of(end)]));
+}
+
+void past_hold_for(struct engine *engine,
+                   struct trial *trial,
+                   enum gpu_need awaits,
+                   struct wall since,
+                   int64_t wait_ms)
+{
+    struct sweep *sweep = trial->sweep;
     struct past *past = past_of(trial);
     ASSERT(trial->state == TRIAL_QUEUED && !past->held);
-    past->backoff_ms = backoff_of(base_ms, trial->retries[retry_cause_of(end)]);
+    past->awaits = awaits;
+    past->backoff_ms = wait_ms;
     past->until_ms = since.ms + past->backoff_ms;
     past->held = true;
     queue_remove(trial);
@@ -297,15 +310,19 @@ void engine_resume_holds(struct engine *engine)
     }
 }
 
-void engine_release_holds(struct engine *engine)
+void engine_release_holds(struct engine *engine, struct effects *effects)
 {
     for (size_t i = 0; i < engine->dirty.len; i++) {
         struct sweep *sweep = engine_sweep(engine, engine->dirty.ptr[i]);
         struct heap_node *node = heap_min(&sweep->holds);
         while (node != NULL && node->key <= engine->now.ns) {
             struct trial *trial = container_of(node, struct past, node)->trial;
-            past_unlink(trial);
-            queue_add_head(trial);
+            if (trial->past->awaits != GPU_ANY) {
+                engine_expire_gpu_wait(engine, trial, effects);
+            } else {
+                past_unlink(trial);
+                queue_add_head(trial);
+            }
             node = heap_min(&sweep->holds);
         }
     }

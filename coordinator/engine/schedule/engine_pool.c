@@ -43,8 +43,8 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     uint64_t wants = sweep_wants(engine, sweep);
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
     wants = wants < untried ? wants : untried;
-    uint64_t waiting =
-        sweep->queue.len + (sweep_only_node(engine, sweep) != NULL ? 1 : 0);
+    uint64_t waiting = sweep->queue.len + sweep_awaiting(sweep, GPU_WHOLE)
+                       + (sweep_only_node(engine, sweep) != NULL ? 1 : 0);
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);
     waiting = waiting < left ? waiting : left;
@@ -221,16 +221,16 @@ exclude_nodes(const struct engine *engine, struct pool *pool, struct effects *ef
 {
     vec_reset(&pool->suspected);
     LIST_FOREACH (link, &engine->watched) {
-        const struct compute_node *node =
-            container_of(link, struct compute_node, watched_node);
+        const struct place *node = container_of(link, struct place, watched_node);
         if (pool->leaving || node->pool != pool->key
             || !mono_before(engine->now, node->probe_at)
             || !pool_can_exclude(pool, node->name)) {
             continue;
         }
-        const struct compute_node *working = node->succeeded_on;
+        const struct place *working = node->succeeded_on;
         /* A node whose agents have all moved on gets no quarantine. */
-        bool is_faulty = node->is_faulty || (working != NULL && node_fails_often(node));
+        bool is_faulty = node->health == PLACE_FAULTY
+                         || (working != NULL && place_fails_often(node));
         if (is_faulty && working->pool == pool->key
             && !pool_excludes(pool, working->name)) {
             vec_push(&pool->excluded, mem_strdup(node->name));
@@ -240,7 +240,7 @@ exclude_nodes(const struct engine *engine, struct pool *pool, struct effects *ef
                     "pool '%s': trials keep failing on node %s and succeed on %s; "
                     "excluding %s from new jobs",
                     pool->spec->name, node->name, working->name, node->name));
-        } else if (node->is_suspected) {
+        } else if (node->suspicion != SUSPICION_NONE) {
             vec_push(&pool->suspected, node->name);
         }
     }
@@ -249,10 +249,10 @@ exclude_nodes(const struct engine *engine, struct pool *pool, struct effects *ef
 /* An idle job on a suspected node is kept, unless a second node needs its place. */
 static bool is_in_the_way(const struct pool *pool, const struct agent *agent)
 {
-    const struct compute_node *node = agent->node;
+    const struct place *node = agent->node;
     return list_is_empty(&agent->attempts)
            && (pool_excludes(pool, node->name)
-               || (node->is_suspected && node->awaits_job
+               || (node->suspicion == SUSPICION_IDLE
                    && pool_can_exclude(pool, node->name)
                    && pool->jobs.len >= pool->spec->max_jobs
                    && !pool_has_pending_job(pool)));

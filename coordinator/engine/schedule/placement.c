@@ -98,64 +98,6 @@ static uint64_t left_of(uint64_t all, uint64_t used, uint64_t kept)
     return all > used && all - used > kept ? all - used - kept : 0;
 }
 
-static uint32_t gpu_parts_left(const struct agent *agent, unsigned device)
-{
-    bool is_offered = (agent->gpu_mask >> device & 1) != 0;
-    return is_offered ? (uint32_t)left_of(GPU_PARTS, agent->used_gpu_parts[device], 0)
-                      : 0;
-}
-
-/* A reservation is of idle devices. Until there are enough, shared ones must drain. */
-static uint64_t
-gpu_room(const struct agent *agent, const struct resources *need, uint32_t kept)
-{
-    uint64_t idle = left_of(gpus_in(agent->gpu_mask), gpus_in(agent->used_gpus), 0);
-    if (idle < kept) {
-        return 0;
-    }
-    uint64_t room = gpu_trials_on(idle - kept, need->gpus, need->gpu_share);
-    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX && need->gpu_share > 0; i++) {
-        room += agent->used_gpu_parts[i] > 0
-                    ? gpu_parts_left(agent, i) / need->gpu_share
-                    : 0;
-    }
-    return room;
-}
-
-uint64_t agent_pick_gpus(const struct agent *agent, const struct resources *need)
-{
-    uint64_t picked = 0;
-    for (uint32_t n = 0; n < need->gpus; n++) {
-        uint64_t best = 0;
-        uint32_t least_left = UINT32_MAX;
-        for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
-            uint32_t left = (picked >> i & 1) == 0 ? gpu_parts_left(agent, i) : 0;
-            if (left >= gpu_parts(need->gpu_share) && left < least_left) {
-                best = (uint64_t)1 << i;
-                least_left = left;
-            }
-        }
-        ASSERT(best != 0);
-        picked |= best;
-    }
-    return picked;
-}
-
-static void count_gpus(struct agent *agent, const struct attempt *attempt, bool takes)
-{
-    uint32_t parts = gpu_parts(attempt->revision->spec->run.resources.gpu_share);
-    unsigned i = 0;
-    for (uint64_t rest = attempt->gpu_mask; rest != 0; rest >>= 1, i++) {
-        if ((rest & 1) != 0) {
-            uint32_t *used = &agent->used_gpu_parts[i];
-            uint64_t bit = (uint64_t)1 << i;
-            *used = takes ? *used + parts : *used - parts;
-            agent->used_gpus =
-                *used > 0 ? agent->used_gpus | bit : agent->used_gpus & ~bit;
-        }
-    }
-}
-
 /* Attempts with these needs that fit beside those that run, and beside the room that is
  * kept for another sweep's attempt (`keeps`; NULL: none). */
 static uint64_t room_beside(const struct agent *agent,
@@ -185,7 +127,9 @@ static uint64_t room_beside(const struct agent *agent,
         room = min_u64(room, left / need->memory_bytes);
     }
     if (need->gpus > 0) {
-        room = min_u64(room, gpu_room(agent, need, kept.gpus));
+        room = min_u64(room, agent_gpu_room(agent, need,
+                                            agent_open_gpus(agent, need->gpus, 0),
+                                            kept.gpus));
     }
     return room;
 }
@@ -226,7 +170,7 @@ void agent_take_room(struct agent *agent, const struct attempt *attempt)
         agent->used_whole += need->nodes > 1 ? 1 : 0;
         agent->used_cpus += need->cpus;
         agent->used_memory += need->memory_bytes;
-        count_gpus(agent, attempt, true);
+        agent_count_gpus(agent, attempt, true);
     }
     agent_reindex(agent);
 }
@@ -247,7 +191,7 @@ void agent_give_room(struct agent *agent, const struct attempt *attempt)
     agent->used_whole -= need->nodes > 1 ? 1 : 0;
     agent->used_cpus -= need->cpus;
     agent->used_memory -= need->memory_bytes;
-    count_gpus(agent, attempt, false);
+    agent_count_gpus(agent, attempt, false);
     agent_reindex(agent);
 }
 
@@ -290,7 +234,8 @@ static bool agent_is_special(const struct agent *agent)
     return agent->only_sweep == 0
            && (agent_is_avoided(agent) || agent->keeps_for != NULL
                || agent->unprepared > 0 || agent->rules < SWEEP_RULES
-               || agent->owner != NULL || agent->group != 0 || agent->is_late);
+               || agent->owner != NULL || agent->group != 0 || agent->is_late
+               || agent->gpu_load.busy != 0);
 }
 
 /* Smaller is better. Room is at most an agent's slots, so it fits in 32 bits. */

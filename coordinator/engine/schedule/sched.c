@@ -88,9 +88,14 @@ uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep
                : min_u64(left, parallel - min_u64(parallel, sweep->occupying));
 }
 
+bool sweep_is_running(const struct sweep *sweep)
+{
+    return sweep->state == SWEEP_RUNNING && !sweep->is_unheld && !sweep->is_draining;
+}
+
 bool sweep_may_run(const struct engine *engine, const struct sweep *sweep)
 {
-    return sweep->state == SWEEP_RUNNING && !sweep->is_unheld && !sweep->is_draining
+    return sweep_is_running(sweep) && sweep->pause != PAUSE_AWAITS_RESULTS
            && (sweep->retried_open > 0 || !sweep_is_over(engine, sweep, NULL));
 }
 
@@ -178,10 +183,11 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
     engine_send_limits(attempt, effects);
 }
 
-/* Given out so often and never through: nobody knows larger numbers of attempts. */
-static void give_up(struct engine *engine, struct trial *trial, struct effects *effects)
+void engine_fail_queued(struct engine *engine,
+                        struct trial *trial,
+                        const char *cause,
+                        struct effects *effects)
 {
-    AUTO_FREE char *cause = mem_printf("given out %d times", ATTEMPTS_MAX);
     struct record record = { .kind = REC_TRIAL_STATE,
                              .key = { .sweep = trial->sweep->key,
                                       .trial = trial->number },
@@ -201,10 +207,12 @@ struct agent *trial_holder(const struct trial *trial)
 }
 
 /* Gives the trial to the agent. An older attempt that is still suspect is lost by that;
- * if it was lost once too often the trial fails instead. */
+ * if it was lost once too often the trial fails instead. `gpus`: see agent_pick_gpus.
+ */
 static void assign(struct engine *engine,
                    struct trial *trial,
                    struct agent *agent,
+                   uint64_t gpus,
                    bool prefetch,
                    struct effects *effects)
 {
@@ -217,11 +225,13 @@ static void assign(struct engine *engine,
         }
     }
     if (trial->attempts >= ATTEMPTS_MAX) {
-        give_up(engine, trial, effects);
+        AUTO_FREE char *cause = mem_printf("given out %d times", ATTEMPTS_MAX);
+        engine_fail_queued(engine, trial, cause, effects);
         engine->dispatch_ended_trial = true;
         return;
     }
     const struct revision *revision = trial_file(trial);
+    const struct resources *need = &revision->spec->run.resources;
     bool on_demand = agent->only_sweep != 0;
     if (on_demand) {
         agent->wanted--;
@@ -247,10 +257,8 @@ static void assign(struct engine *engine,
         .cause = why.len > 0 ? strbuf_cstr(&why) : NULL,
         .as.assigned = { .agent = agent->key,
                          .boot = agent->boot,
-                         .gpu_mask = on_demand
-                                         ? 0
-                                         : agent_pick_gpus(
-                                             agent, &revision->spec->run.resources),
+                         .gpu_mask =
+                             on_demand ? 0 : agent_pick_gpus(engine, agent, need, gpus),
                          .prefetch = prefetch,
                          .revision = revision->number,
                          .checkpoint =
@@ -261,6 +269,7 @@ static void assign(struct engine *engine,
     engine_emit(engine, effects, &record);
     ASSERT(trial->live != NULL);
     engine_send_assign(trial->live, effects);
+    engine_warn_busy_gpu(trial->live, effects);
     engine_warn_idle_gpus(trial->live, effects);
 }
 
@@ -270,7 +279,7 @@ void engine_assign_claimed(struct engine *engine,
                            struct effects *effects)
 {
     agent->wanted++;
-    assign(engine, trial, agent, false, effects);
+    assign(engine, trial, agent, 0, false, effects);
     agent->wanted = 0;
     agent_reindex(agent);
 }
@@ -281,6 +290,8 @@ bool trial_is_in_budget(const struct trial *trial)
     uint32_t budget = sweep->spec->budget.trials;
     uint32_t begun =
         sweep_spent(sweep, &sweep->spec->budget) + sweep->counts[TRIAL_RUNNING];
+    begun -=
+        sweep->spec->budget.count_failed && trial->state == TRIAL_FAILED; /* itself */
     return budget == 0 || begun < budget || trial->retried || trial->of != NULL;
 }
 
@@ -406,11 +417,14 @@ static bool may_dispatch(const struct engine *engine)
 
 bool engine_may_assign(const struct engine *engine,
                        const struct trial *trial,
-                       const struct agent *agent)
+                       const struct agent *agent,
+                       uint64_t gpus)
 {
     const struct sweep *sweep = trial->sweep;
+    const struct resources *need = &trial_file(trial)->spec->run.resources;
     return may_dispatch(engine) && agent_is_usable(agent)
-           && agent_room_for(agent, sweep, &trial_file(trial)->spec->run.resources) > 0
+           && agent_room_for(agent, sweep, need) > 0
+           && (need->gpus == 0 || agent_gpu_room(agent, need, gpus, 0) > 0)
            && agent_has_time(engine, agent, sweep, 1) && sweep_below_parallel(sweep)
            && user_may_begin(engine, sweep, agent);
 }
@@ -418,9 +432,10 @@ bool engine_may_assign(const struct engine *engine,
 void engine_assign(struct engine *engine,
                    struct trial *trial,
                    struct agent *agent,
+                   uint64_t gpus,
                    struct effects *effects)
 {
-    assign(engine, trial, agent, false, effects);
+    assign(engine, trial, agent, gpus, false, effects);
     sweep_refresh(engine, trial->sweep);
 }
 
@@ -446,7 +461,8 @@ static bool promise(struct engine *engine,
                             .room = { .agent = agent,
                                       .revision = file,
                                       .size = agent_slots_for(agent, need),
-                                      .gpu_mask = agent_pick_gpus(agent, need) } };
+                                      .gpu_mask =
+                                          agent_pick_gpus(engine, agent, need, 0) } };
     agent_take_room(agent, &made.room);
     sweep->promised++;
     sweep->load += made.room.size;
@@ -491,7 +507,7 @@ static void fill_slots(struct engine *engine, struct effects *effects)
         bool may = agent != NULL && user_may_begin(engine, sweep, agent);
         struct trial *trial = may ? queue_first(engine, sweep, agent, &agent) : NULL;
         if (trial != NULL) {
-            assign(engine, trial, agent, false, effects);
+            assign(engine, trial, agent, 0, false, effects);
         } else if (!may || !promise(engine, sweep, agent, effects)) {
             block(engine, sweep, agent == NULL);
         }
@@ -514,7 +530,7 @@ place_worker(struct engine *engine, struct sweep *sweep, struct effects *effects
             struct agent *agent =
                 emptiest != NULL ? emptiest : server_overcommit(engine, sweep);
             if (agent != NULL) {
-                assign(engine, worker, agent, false, effects);
+                assign(engine, worker, agent, 0, false, effects);
             }
             return agent != NULL;
         }
@@ -624,7 +640,7 @@ static bool prefetch_at(struct engine *engine,
         if (trial == NULL || !same_needs(sweep_next_needs(sweep), need)) {
             break;
         }
-        assign(engine, trial, agent, true, effects);
+        assign(engine, trial, agent, 0, true, effects);
     }
     return room == 0;
 }
@@ -752,6 +768,7 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
     each_wanting(engine, engine->works < 2, create_enqueued, effects);
     held_slots held = { 0 };
     place_servers(engine, &held, effects);
+    engine_place_gpu_waiters(engine, effects);
     fill_slots(engine, effects);
     engine_drain_late(engine, effects);
     struct sweep *sweep = engine_worker(engine);

@@ -141,6 +141,52 @@ void sweep_learn_again(struct sweep *sweep);
 /* NULL allowed. */
 void knowledge_destroy(struct knowledge *known);
 
+/* ---- gpus.c: chooses the GPUs of an attempt. */
+
+/* The devices for attempts that need `count`. Those that are avoided, left out or busy
+ * are among them only if too few others exist. */
+uint64_t agent_open_gpus(const struct agent *agent, uint32_t count, uint64_t avoided);
+/* Its GPUs are busy, and another agent of the sweep has free ones. */
+bool agent_yields_to_free_gpus(const struct engine *engine,
+                               const struct agent *agent,
+                               const struct sweep *sweep);
+/* Attempts that fit on these devices if `kept` stay idle. Until so many are, none. */
+uint64_t agent_gpu_room(const struct agent *agent,
+                        const struct resources *need,
+                        uint64_t among,
+                        uint32_t kept);
+/* Devices for an attempt that fits `among` these; 0: the open ones. Fractions spread
+ * out, unless a trial that needs a whole device is waiting. */
+uint64_t agent_pick_gpus(const struct engine *engine,
+                         const struct agent *agent,
+                         const struct resources *need,
+                         uint64_t among);
+uint64_t
+agent_least_used_gpus(const struct agent *agent, uint64_t among, uint32_t count);
+/* For apply.c, before the new attempt is counted. */
+void attempt_note_sharing(struct attempt *attempt);
+uint32_t attempt_gpu_parts(const struct attempt *attempt);
+void agent_count_gpus(struct agent *agent, const struct attempt *attempt, bool takes);
+/* Warns, once for each sweep, if the attempt got a busy GPU. */
+void engine_warn_busy_gpu(const struct attempt *attempt, struct effects *effects);
+
+/* ---- gpu_wait.c: reruns trials that ran out of GPU memory because of a neighbor. */
+
+bool attempt_may_await_gpu(const struct attempt *attempt);
+/* For apply.c: holds a queued trial until it gets such a GPU. */
+void trial_await_gpu(struct engine *engine,
+                     struct trial *trial,
+                     enum gpu_need need,
+                     struct wall since);
+/* The number of held trials that wait for this. */
+size_t sweep_awaiting(const struct sweep *sweep, enum gpu_need need);
+/* Starts those trials, or reserves GPUs for them. */
+void engine_place_gpu_waiters(struct engine *engine, struct effects *effects);
+/* Fails the trial if only other people's processes keep it waiting. */
+void engine_expire_gpu_wait(struct engine *engine,
+                            struct trial *trial,
+                            struct effects *effects);
+
 /* ---- holds.c: which command holds each sweep; see struct ev_hold. */
 
 void engine_on_hold(struct engine *engine,
@@ -214,10 +260,6 @@ uint64_t agent_room_for(const struct agent *agent,
                         const struct sweep *sweep,
                         const struct resources *need);
 
-/* Devices for an attempt that the agent has room for: the fullest that fit, and of
- * those the lowest, so that fractions leave as many devices idle as possible. */
-uint64_t agent_pick_gpus(const struct agent *agent, const struct resources *need);
-
 /* The sum of agent_room over all connected agents. */
 uint64_t engine_room(const struct engine *engine, const struct sweep *sweep);
 /* The connected agent with the most capacity for the sweep, or NULL. An avoided agent
@@ -286,16 +328,22 @@ void engine_assign_claimed(struct engine *engine,
                            struct trial *trial,
                            struct agent *agent,
                            struct effects *effects);
-/* Whether the agent's capacity and the limits on slots let the trial start there now.
- */
+/* Whether the agent's capacity and the limits on slots let the trial start there now,
+ * on some of these GPUs. */
 bool engine_may_assign(const struct engine *engine,
                        const struct trial *trial,
-                       const struct agent *agent);
+                       const struct agent *agent,
+                       uint64_t gpus);
 /* Starts such a queued trial out of turn. */
 void engine_assign(struct engine *engine,
                    struct trial *trial,
                    struct agent *agent,
+                   uint64_t gpus,
                    struct effects *effects);
+void engine_fail_queued(struct engine *engine,
+                        struct trial *trial,
+                        const char *cause,
+                        struct effects *effects);
 /* Recalls the attempts that were prefetched by agents and have not started. */
 void engine_recall_prefetched(struct engine *engine,
                               const char *cause,
@@ -311,6 +359,8 @@ uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);
 uint32_t sweep_enqueued_left(const struct sweep *sweep);
 /* Trials that `budget.trials` still allows to be created; UINT64_MAX: it is not set. */
 uint64_t sweep_budget_left(const struct sweep *sweep);
+/* Whether it is running, and held by a command that is not shutting down. */
+bool sweep_is_running(const struct sweep *sweep);
 /* Whether the sweep's state and budget allow new attempts, regardless of agents. */
 bool sweep_may_run(const struct engine *engine, const struct sweep *sweep);
 /* Whether fewer than run.parallel attempts hold a slot. */

@@ -329,27 +329,31 @@ static void warn_of_old_value(const struct attempt *attempt,
     }
 }
 
+/* The end was not the trial's fault, so it is requeued without using a retry. */
+static bool is_excused(const struct engine *engine,
+                       const struct attempt *attempt,
+                       const struct rec_ended *ended)
+{
+    bool failed = ended->end == END_FAILED || ended->end == END_OOM;
+    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)
+        && others_can(engine, attempt->agent, attempt->trial->sweep)) {
+        return true;
+    }
+    return (ended->unprepared && unprepared_requeues(engine, attempt))
+           || ((ended->log_actions & LOG_EXCLUDE_AGENT) != 0
+               && ended->end == END_FAILED)
+           || (blame_for(attempt_evidence(attempt, ended)) == BLAME_NEIGHBOR
+               && attempt_may_await_gpu(attempt));
+}
+
 static void judge_end(const struct engine *engine,
                       const struct attempt *attempt,
                       struct rec_ended *ended,
                       struct strbuf *cause)
 {
-    if (ended->unprepared && unprepared_requeues(engine, attempt)) {
-        /* Nothing of it ran, and it is not its fault: as if it was given back. */
+    if (is_excused(engine, attempt, ended)) {
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false;
-        return;
-    }
-    bool failed = ended->end == END_FAILED || ended->end == END_OOM;
-    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)
-        && others_can(engine, attempt->agent, attempt->trial->sweep)) {
-        ended->state = state_after_failure(engine, attempt, END_CANCELLED);
-        ended->counts = false; /* as all that fails there */
-        return;
-    }
-    if ((ended->log_actions & LOG_EXCLUDE_AGENT) != 0 && ended->end == END_FAILED) {
-        ended->state = state_after_failure(engine, attempt, END_CANCELLED);
-        ended->counts = false; /* the agent's fault as well */
         return;
     }
     switch (ended->end) {
@@ -491,6 +495,7 @@ static void end_attempt(struct engine *engine,
     const char *missing =
         ended.end == END_EXITED ? result_missing(attempt, &value) : NULL;
     struct rec_result results[RESULTS_MAX];
+    ended.gpu_out_of_memory &= ended.end == END_FAILED || missing != NULL;
     judge_end(engine, attempt, &ended, &why);
     bool no_retry = judge_log(&ended);
     ended.stop_undone = (attempt->stop == STOP_PRUNED || attempt->advice.stop)
@@ -518,7 +523,7 @@ static void end_attempt(struct engine *engine,
         record.as.ended.results_len = list_results(attempt, results);
     }
     engine_emit(engine, effects, &record); /* attempt is gone now */
-    node_review(engine, agent->node);
+    agent_review_places(engine, agent);
     keep_decide(engine, trial, effects);
     engine_run_over(engine, trial, retried, effects);
 
@@ -526,7 +531,7 @@ static void end_attempt(struct engine *engine,
         trial->of == NULL
         && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0;
     if (missing != NULL && isfinite(value) && first_try && sweep->state == SWEEP_RUNNING
-        && !may_be_the_nodes_fault(engine, trial)) {
+        && !ended.gpu_out_of_memory && !may_be_the_nodes_fault(engine, trial)) {
         pause_without_result(engine, sweep, trial->number, missing, effects);
     }
     if (unprepared && sweep->state == SWEEP_RUNNING) {
@@ -598,6 +603,7 @@ static struct rec_ended ended_from_report(const struct engine *engine,
     ended.has_value = false;
     ended.value = 0;
     ended.step = 0;
+    ended.gpu_mask = ended.gpu_mask != attempt->gpu_mask ? ended.gpu_mask : 0;
     /* A local checkpoint that is left behind in each job gets the trial nowhere. */
     bool moved = attempt->fresh && trial_holder(attempt->trial) != NULL;
     ended.advanced = !moved && has_advanced(attempt->trial, report);

@@ -40,7 +40,7 @@ static struct tale tell(const struct trial *trial)
     struct tale tale = { .total = 1 + (uint32_t)trial->runs->more.len };
     for (size_t i = 0; i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
-        tale.moving += run->awaits_move ? 1 : 0;
+        tale.moving += run->move_waits > 0 ? 1 : 0;
         tale.open += trial_state_is_final(run->state) ? 0 : 1;
         tale.failed += run->state == TRIAL_FAILED && run->at_fault ? 1 : 0;
         tale.failed += run->state == TRIAL_PRUNED ? 1 : 0;

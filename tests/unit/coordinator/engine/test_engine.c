@@ -695,8 +695,8 @@ static void test_leaving_agent_gets_nothing_more(void **state)
     rig_hello(&rig, 1, "a", 1, 1);
     rig_submit(&rig, SWEEP_10);
     rig_clear(&rig);
-    rig_step(&rig,
-             (struct event){ .kind = EV_HEARTBEAT, .peer = 1, .as.leaving = true });
+    rig_step(&rig, (struct event){
+                       .kind = EV_HEARTBEAT, .peer = 1, .as.heartbeat.leaving = true });
     for (uint32_t i = 0; i < 20; i++) {
         rig_ended(&rig, 1, key(1, 0, 1), 1, END_PREEMPTED);
     }

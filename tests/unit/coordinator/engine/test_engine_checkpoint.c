@@ -93,8 +93,8 @@ static void lose_holder(struct rig *rig, const char *file)
 static void preempt_holder(struct rig *rig, const char *file)
 {
     run_first(rig, file);
-    rig_step(rig,
-             (struct event){ .kind = EV_HEARTBEAT, .peer = 1, .as.leaving = true });
+    rig_step(rig, (struct event){
+                      .kind = EV_HEARTBEAT, .peer = 1, .as.heartbeat.leaving = true });
     rig_ended(rig, 1, key(0, 1), 4, END_PREEMPTED);
     rig_hello(rig, 2, "b", 1, 1);
 }

@@ -90,9 +90,9 @@ static const struct record *last_of(const struct story *story, enum record_kind 
 
 static void leave(struct story *story, uint32_t attempt)
 {
-    rig_step(
-        &story->rig,
-        (struct event){ .kind = EV_HEARTBEAT, .peer = attempt, .as.leaving = true });
+    rig_step(&story->rig, (struct event){ .kind = EV_HEARTBEAT,
+                                          .peer = attempt,
+                                          .as.heartbeat.leaving = true });
 }
 
 static const struct rec_ended *end(struct story *story, struct rec_ended ended)

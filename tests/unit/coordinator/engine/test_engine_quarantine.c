@@ -113,6 +113,28 @@ static void test_a_faulty_node_loses_no_trial(void **state)
     rig_fini(&rig);
 }
 
+static void test_three_faulty_nodes_lose_no_trial(void **state)
+{
+    UNUSED(state);
+    const uint64_t other = 3;
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, BAD, "bad", 1, 1);
+    rig_hello(&rig, other, "other", 1, 4);
+    rig_hello(&rig, GOOD, "good", 1, 1);
+    rig_submit(&rig, SWEEP "run: {parallel: 6}\n");
+    rig_hello(&rig, other + 1, "idle", 1, 1); /* takes the first trial that moves */
+    while (!is_idle(&rig, GOOD)) {
+        if (end_all(&rig, BAD, END_FAILED) + end_all(&rig, other, END_FAILED)
+                + end_all(&rig, other + 1, END_FAILED)
+            == 0) {
+            end(&rig, GOOD, END_EXITED);
+        }
+    }
+    finish_without_failures(&rig);
+    rig_fini(&rig);
+}
+
 /* Its prefetched attempt starts before the recall arrives, too. */
 static void test_a_node_that_breaks_later(void **state)
 {
@@ -261,7 +283,8 @@ static void check_cluster(uint64_t jobs, uint32_t slots)
     assert_int_equal(sweep->state, SWEEP_FINISHED);
     assert_int_equal(sweep->counts[TRIAL_FINISHED], 36);
     for (size_t i = 0; i < sweep->trials.len; i++) {
-        assert_in_range(sweep->trials.ptr[i]->attempts, 1, 2);
+        /* A bad point may meet a second node that has not worked yet. */
+        assert_in_range(sweep->trials.ptr[i]->attempts, 1, i % 3 == 0 ? 3 : 2);
     }
     for (uint64_t peer = 1; peer <= jobs; peer++) {
         assert_int_equal(agent(&rig, peer)->quarantined, peer % 4 == 1);
@@ -338,6 +361,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_faulty_node_loses_no_trial),
+        cmocka_unit_test(test_three_faulty_nodes_lose_no_trial),
         cmocka_unit_test(test_a_node_that_breaks_later),
         cmocka_unit_test(test_a_faulty_node_loses_no_repeat),
         cmocka_unit_test(test_occasional_failures_do_not_move),

@@ -198,7 +198,7 @@ static void test_a_trial_of_several_machines(void **state)
     rig_fini(&rig);
 }
 
-static void test_fractions_fill_one_gpu_first(void **state)
+static void test_fractions_spread_over_gpus(void **state)
 {
     UNUSED(state);
     struct rig rig;
@@ -206,13 +206,13 @@ static void test_fractions_fill_one_gpu_first(void **state)
     rig_hello(&rig, 1, "a", 1, 8);
     rig_submit(&rig, SMALL "run: {parallel: 3, resources: {gpus: 0.25}}\n");
     const struct agent *agent = oldest(&rig, "a", 1)->agent;
-    assert_int_equal(agent->used_gpus, 1);
+    assert_int_equal(agent->used_gpus, 3);
     /* What is left of both devices together would hold a second one. */
     rig_submit(&rig, HEAD "name: big\nrun: {resources: {gpus: 0.6}}\n");
     assert_int_equal(slots_of(&rig, 2), 1);
     assert_int_equal(oldest(&rig, "a", 2)->gpu_mask, 2);
     rig_restart(&rig);
-    assert_int_equal(oldest(&rig, "a", 1)->agent->used_gpu_parts[0], 7500);
+    assert_int_equal(oldest(&rig, "a", 1)->agent->used_gpu_parts[0], 5000);
     rig_fini(&rig);
 }
 
@@ -238,7 +238,7 @@ int main(void)
         TEST(test_nothing_is_kept_in_vain),
         TEST(test_it_is_explained),
         TEST(test_a_trial_of_several_machines),
-        TEST(test_fractions_fill_one_gpu_first),
+        TEST(test_fractions_spread_over_gpus),
         TEST(test_fractions_do_not_starve_whole_gpus),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

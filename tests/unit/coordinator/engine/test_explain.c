@@ -42,8 +42,8 @@ static void test_agents_that_leave(void **state)
     rig_init(&rig);
     rig_hello(&rig, 1, "a", 1, 1);
     rig_submit(&rig, SWEEP);
-    rig_step(&rig,
-             (struct event){ .kind = EV_HEARTBEAT, .peer = 1, .as.leaving = true });
+    rig_step(&rig, (struct event){
+                       .kind = EV_HEARTBEAT, .peer = 1, .as.heartbeat.leaving = true });
     EXPECT(&rig, "s", 1,
            { EXPLAIN_NO_AGENT, "1 agent is connected, but shutting down",
              "winnow agent --connect" });

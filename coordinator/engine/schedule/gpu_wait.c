@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* gpu_wait.c – reruns trials that ran out of GPU memory because of a neighbor.
+ *
+ * Such a trial is held outside its sweep's queue (backoff.c), so it blocks no other. It
+ * starts out of turn on a GPU of its own. Until one is idle, the least used one takes
+ * no new trials. */
+#include "coordinator/engine/schedule/schedule.h"
+
+#include "base/base.h"
+#include "coordinator/engine/agents/agents.h"
+#include "coordinator/engine/apply/apply.h"
+
+/* For neighbors that arrive again and again while the trial runs. */
+#define GPU_WAITS_MAX 5u
+/* Between checks of a wait that is past its time limit. */
+#define RECHECK_MS ((int64_t)60 * MS_PER_S)
+
+bool attempt_may_await_gpu(const struct attempt *attempt)
+{
+    return attempt->gpu_mask != 0 && attempt->trial->gpu_waits < GPU_WAITS_MAX
+           && sweep_repeats_failures(attempt->trial->sweep);
+}
+
+void trial_await_gpu(struct engine *engine,
+                     struct trial *trial,
+                     enum gpu_need need,
+                     struct wall since)
+{
+    trial->gpu_waits++;
+    past_hold_for(engine, trial, need, since,
+                  (int64_t)GPU_WAIT_MINUTES * 60 * MS_PER_S);
+    for (size_t i = 0; i < engine->gpu_waiters.len; i++) {
+        if (engine->gpu_waiters.ptr[i] == trial->sweep->key) {
+            return;
+        }
+    }
+    vec_push(&engine->gpu_waiters, trial->sweep->key);
+}
+
+size_t sweep_awaiting(const struct sweep *sweep, enum gpu_need need)
+{
+    size_t count = 0;
+    LIST_FOREACH (link, &sweep->held) {
+        count += container_of(link, struct trial, queue_node)->past->awaits == need;
+    }
+    return count;
+}
+
+struct offer {
+    struct agent *agent; /* NULL: none */
+    uint64_t gpus;
+    bool is_ready; /* the trial can start there now */
+};
+
+/* The agent with the trial's checkpoint comes first, then one that is ready. */
+static struct offer
+find_offer(const struct engine *engine, const struct trial *trial, enum gpu_need need)
+{
+    const struct resources *resources = &trial_file(trial)->spec->run.resources;
+    struct offer best = { .agent = NULL };
+    for (size_t i = 0; i < engine->leases.len; i++) {
+        struct agent *agent =
+            container_of(engine->leases.nodes[i], struct agent, lease_node);
+        if (!agent_could(agent, resources)
+            || agent_rests(engine, agent, trial->sweep)) {
+            continue;
+        }
+        uint64_t among =
+            agent_open_gpus(agent, resources->gpus, trial_failed_gpus(trial, agent));
+        among &= ~agent->gpus_reserved & ~(need == GPU_FREE ? agent->gpu_load.busy : 0);
+        if (gpus_in(among) < resources->gpus) {
+            continue;
+        }
+        struct offer offer = {
+            .agent = agent, .gpus = agent_least_used_gpus(agent, among, resources->gpus)
+        };
+        offer.is_ready = (offer.gpus & agent->used_gpus) == 0
+                         && engine_may_assign(engine, trial, agent, offer.gpus);
+        if (agent == trial_holder(trial)) {
+            return offer;
+        }
+        /* By key, so that the same GPU drains in every step. */
+        if (best.agent == NULL
+            || (offer.is_ready != best.is_ready ? offer.is_ready
+                                                : agent->key < best.agent->key)) {
+            best = offer;
+        }
+    }
+    return best;
+}
+
+static void release_gpus(struct engine *engine)
+{
+    while (engine->gpu_reservers.len > 0) {
+        struct agent *agent = vec_pop(&engine->gpu_reservers);
+        agent->gpus_reserved = 0;
+        agent_reindex(agent);
+    }
+}
+
+static void warn_of_wait(const struct trial *trial, struct effects *effects)
+{
+    struct sweep *sweep = trial->sweep;
+    if (trial->past->awaits == GPU_FREE && !sweep->gpu_wait_warned) {
+        sweep->gpu_wait_warned = true;
+        engine_warn(
+            effects, sweep->holder,
+            mem_printf(
+                "sweep '%s': a trial ran out of memory on a GPU that other processes "
+                "use; such trials wait up to %d minutes for a free GPU",
+                sweep->spec->name, GPU_WAIT_MINUTES));
+    }
+}
+
+static void place_waiters(struct engine *engine,
+                          struct sweep *sweep,
+                          enum gpu_need need,
+                          struct effects *effects)
+{
+    LIST_FOREACH_SAFE (link, next, &sweep->held) {
+        struct trial *trial = container_of(link, struct trial, queue_node);
+        if (trial->past->awaits != need || !sweep_may_run(engine, sweep)
+            || !sweep_below_parallel(sweep) || !trial_is_in_budget(trial)) {
+            continue;
+        }
+        struct offer offer = find_offer(engine, trial, need);
+        if (offer.is_ready) {
+            engine_assign(engine, trial, offer.agent, offer.gpus, effects);
+            continue;
+        }
+        warn_of_wait(trial, effects);
+        if (offer.agent == NULL) {
+            return;
+        }
+        offer.agent->gpus_reserved |= offer.gpus;
+        agent_reindex(offer.agent);
+        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+        vec_push(&engine->gpu_reservers, offer.agent);
+    }
+}
+
+void engine_place_gpu_waiters(struct engine *engine, struct effects *effects)
+{
+    size_t kept = 0;
+    release_gpus(engine);
+    for (size_t i = 0; i < engine->gpu_waiters.len; i++) {
+        struct sweep *sweep = engine_sweep(engine, engine->gpu_waiters.ptr[i]);
+        if (sweep != NULL && sweep->held.len > 0) {
+            engine->gpu_waiters.ptr[kept++] = sweep->key;
+            place_waiters(engine, sweep, GPU_FREE, effects);
+            place_waiters(engine, sweep, GPU_WHOLE, effects);
+        }
+    }
+    engine->gpu_waiters.len = kept;
+}
+
+void engine_expire_gpu_wait(struct engine *engine,
+                            struct trial *trial,
+                            struct effects *effects)
+{
+    release_gpus(engine);
+    if (sweep_may_run(engine, trial->sweep)
+        && find_offer(engine, trial, trial->past->awaits).agent == NULL
+        && find_offer(engine, trial, GPU_ANY).agent != NULL) {
+        AUTO_FREE char *cause =
+            mem_printf("out of memory on a GPU that other processes use, and no GPU "
+                       "became free within %d minutes",
+                       GPU_WAIT_MINUTES);
+        engine_fail_queued(engine, trial, cause, effects);
+    } else {
+        heap_update(&trial->sweep->holds, &trial->past->node,
+                    mono_add_ms(engine->now, RECHECK_MS).ns);
+    }
+}

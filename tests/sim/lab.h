@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* lab.h – runs with busy GPUs, broken GPUs and several broken nodes. */
+#ifndef TESTS_SIM_LAB_H
+#define TESTS_SIM_LAB_H
+
+#include "coordinator/engine/event.h"
+#include "tests/sim/proc.h"
+
+/* Turns the plan of a seed that ends in 1 into a lab's. */
+void lab_plan(struct sim *sim);
+/* Adds the busy GPUs to a hello or heartbeat, as an agent's shell does. */
+void lab_add_load(struct sim *sim, size_t node, struct event *event);
+/* Makes a new process fail if its place does not let it run. */
+void lab_start(const struct sim *sim, struct proc *proc);
+
+#endif

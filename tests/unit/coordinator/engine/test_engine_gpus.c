@@ -1,0 +1,299 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* test_engine_gpus.c – busy, broken and shared GPUs. */
+#include "tests/lib/engine_rig.h"
+
+#include <string.h>
+
+#include "coordinator/engine/engine_state.h"
+#include "tests/lib/test.h"
+#include "tests/unit/coordinator/engine/explain_rig.h"
+
+#define POINTS 16u
+#define HEAD(gpus)                                                                     \
+    "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"    \
+    "space:\n  n: {int: [0, 100000]}\nrun: {resources: {gpus: " gpus "}}\n"
+#define SWEEP(gpus) HEAD(gpus) "budget: {trials: 40}\n"
+
+static const struct rec_ended no_memory = { .gpu_out_of_memory = true };
+static const struct rec_ended no_memory_on_busy = { .gpu_out_of_memory = true,
+                                                    .gpu_was_busy = true };
+
+static void connect_agent(struct rig *rig, uint64_t gpus, uint64_t busy)
+{
+    struct msg_hello hello = { .agent_id = "a",
+                               .host = "lab",
+                               .boot = 1,
+                               .slots = 4,
+                               .cpus = 4,
+                               .gpu_mask = gpus,
+                               .gpu_load = { busy, { 100, 900, 500, 100 } } };
+    rig_step(rig, (struct event){ .kind = EV_HELLO, .peer = 1, .as.hello = hello });
+}
+
+static void begin(struct rig *rig, const char *text, uint64_t gpus, uint64_t busy)
+{
+    rig_init(rig);
+    rig->points = POINTS;
+    connect_agent(rig, gpus, busy);
+    rig_submit(rig, text);
+    assert_int_equal(rig->reply_code, ERR_OK);
+}
+
+static const struct sweep *sweep(const struct rig *rig)
+{
+    return engine_sweep(rig->engine, 1);
+}
+
+static const struct trial *trial(const struct rig *rig, uint32_t number)
+{
+    return sweep_trial(sweep(rig), number);
+}
+
+/* The first trial that runs on one of these GPUs, or NULL. */
+static const struct trial *on(const struct rig *rig, uint64_t gpus)
+{
+    for (uint32_t i = 0; i < sweep(rig)->trials.len; i++) {
+        const struct attempt *live = trial(rig, i)->live;
+        if (live != NULL && (live->gpu_mask & gpus) != 0) {
+            return live->trial;
+        }
+    }
+    return NULL;
+}
+
+static struct attempt_key key_of(const struct trial *running)
+{
+    ASSERT(running != NULL && running->live != NULL);
+    return attempt_key_of(running->live);
+}
+
+static void succeed(struct rig *rig, const struct trial *running)
+{
+    rig_whole(rig, 1, key_of(running), "acc", 1);
+}
+
+static void
+fail_with(struct rig *rig, const struct trial *running, struct rec_ended ended)
+{
+    ended.end = END_FAILED;
+    struct report report = {
+        .key = key_of(running), .first_seq = 1, .has_ended = true, .ended = ended
+    };
+    rig_step(rig, (struct event){ .kind = EV_REPORT, .peer = 1, .as.report = report });
+}
+
+/* Failures arrive before results. */
+static void run(struct rig *rig, uint64_t broken)
+{
+    while (sweep(rig)->live > 0) {
+        if (on(rig, broken) != NULL) {
+            fail_with(rig, on(rig, broken), (struct rec_ended){ 0 });
+        } else {
+            succeed(rig, on(rig, ~broken));
+        }
+    }
+}
+
+static void pass_minutes(struct rig *rig, unsigned minutes, uint64_t busy)
+{
+    for (unsigned i = 0; i < minutes * 6; i++) {
+        rig_advance(rig, 10 * MS_PER_S);
+        rig_step(rig, (struct event){ .kind = EV_HEARTBEAT,
+                                      .peer = 1,
+                                      .as.heartbeat.gpu_load.busy = busy });
+    }
+}
+
+static void test_the_blame_table(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        unsigned evidence;
+        enum blame blame;
+    } rows[] = {
+        { 0, BLAME_UNKNOWN },
+        { SEEN_OVER_LIMIT | SEEN_BUSY_GPU, BLAME_POINT },
+        { SEEN_GPU_OUT_OF_MEMORY, BLAME_POINT },
+        { SEEN_GPU_OUT_OF_MEMORY | SEEN_SHARED_GPU, BLAME_NEIGHBOR },
+        { SEEN_GPU_OUT_OF_MEMORY | SEEN_BUSY_GPU | SEEN_PLACE_WORKS, BLAME_NEIGHBOR },
+        { SEEN_SHARED_GPU | SEEN_BUSY_GPU, BLAME_UNKNOWN },
+        { SEEN_FAULTY_GPU | SEEN_FAILED_ELSEWHERE, BLAME_GPU },
+        { SEEN_FAULTY_GPU | SEEN_FAULTY_NODE, BLAME_NODE },
+        { SEEN_PLACE_WORKS, BLAME_UNKNOWN },
+        { SEEN_FAILED_ELSEWHERE, BLAME_UNKNOWN },
+        { SEEN_FAILED_ELSEWHERE | SEEN_PLACE_WORKS, BLAME_POINT },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        assert_int_equal(blame_for(rows[i].evidence), rows[i].blame);
+    }
+}
+
+static void test_broken_gpus_lose_no_point(void **state)
+{
+    UNUSED(state);
+    for (uint64_t broken = 1; broken < 0xf; broken++) {
+        struct rig rig;
+        begin(&rig, SWEEP("1"), 0xf, 0);
+        run(&rig, broken);
+        assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], POINTS);
+        assert_non_null(strstr(rig.warning, "of lab seems to be faulty"));
+        rig_fini(&rig);
+    }
+}
+
+static void test_a_bug_pauses_without_extra_attempts(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0);
+    run(&rig, 0xf);
+    assert_int_equal(sweep(&rig)->state, SWEEP_PAUSED);
+    assert_int_equal(rig_records(&rig, REC_ASSIGNED), 6);
+    rig_fini(&rig);
+}
+
+static void test_a_faulty_gpu_gets_a_probe(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0x3, 0);
+    while (on(&rig, 0x1) != NULL) {
+        fail_with(&rig, on(&rig, 0x1), (struct rec_ended){ 0 });
+    }
+    succeed(&rig, on(&rig, 0x2));
+    succeed(&rig, on(&rig, 0x2));
+    pass_minutes(&rig, 9, 0);
+    assert_null(on(&rig, 0x1));
+    pass_minutes(&rig, 1, 0);
+    succeed(&rig, on(&rig, 0x1));
+    assert_non_null(on(&rig, 0x1));
+    rig_fini(&rig);
+}
+
+static void test_large_batches_fail_first(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0);
+    for (uint32_t i = 0; i < 3; i++) {
+        fail_with(&rig, trial(&rig, i), no_memory);
+    }
+    run(&rig, 0);
+    assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], POINTS - 3);
+    assert_int_equal(rig_records(&rig, REC_ASSIGNED), POINTS);
+    rig_fini(&rig);
+}
+
+static void test_busy_gpus_are_not_used(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0x5);
+    assert_null(on(&rig, 0x5));
+    assert_null(rig.warning);
+    pass_minutes(&rig, 1, 0x1);
+    assert_non_null(on(&rig, 0x4));
+    rig_fini(&rig);
+}
+
+static void test_a_trial_waits_for_a_free_gpu(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0xf);
+    assert_non_null(strstr(rig.warning, "the emptiest, GPU 1 of lab"));
+    fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
+    assert_non_null(strstr(rig.warning, "wait up to 60 minutes"));
+    EXPECT(&rig, "s", 0, { EXPLAIN_BACK_OFF, "for a free GPU", NULL });
+    run(&rig, 0);
+    assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], POINTS - 1);
+    rig_restart(&rig);
+    connect_agent(&rig, 0xf, 0xf);
+    assert_null(on(&rig, 0xf));
+    pass_minutes(&rig, 1, 0x7);
+    assert_ptr_equal(on(&rig, 0x8), trial(&rig, 0));
+    rig_fini(&rig);
+}
+
+static void test_the_wait_has_a_limit(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0x1, 0x1);
+    fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
+    run(&rig, 0);
+    pass_minutes(&rig, GPU_WAIT_MINUTES - 1, 0x1);
+    assert_int_equal(trial(&rig, 0)->state, TRIAL_QUEUED);
+    pass_minutes(&rig, 1, 0x1);
+    assert_int_equal(trial(&rig, 0)->state, TRIAL_FAILED);
+    assert_false(trial(&rig, 0)->at_fault);
+    assert_int_equal(sweep(&rig)->state, SWEEP_FINISHED);
+    rig_fini(&rig);
+}
+
+static void test_fractions_use_idle_gpus_first(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("0.25"), 0xf, 0);
+    for (uint32_t i = 0; i < 4; i++) {
+        assert_ptr_equal(on(&rig, UINT64_C(1) << i), trial(&rig, i));
+    }
+    rig_fini(&rig);
+}
+
+static void test_a_crowded_trial_runs_alone(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("0.5"), 0x1, 0);
+    fail_with(&rig, trial(&rig, 0), no_memory);
+    pass_minutes(&rig, GPU_WAIT_MINUTES + 1, 0);
+    assert_int_equal(sweep(&rig)->live, 1);
+    succeed(&rig, trial(&rig, 1));
+    assert_int_equal(sweep(&rig)->live, 1);
+    fail_with(&rig, trial(&rig, 0), no_memory);
+    assert_int_equal(trial(&rig, 0)->state, TRIAL_FAILED);
+    assert_true(trial(&rig, 0)->at_fault);
+    assert_int_equal(sweep(&rig)->live, 2);
+    rig_fini(&rig);
+}
+
+static void test_a_substituted_gpu_gets_the_blame(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0);
+    fail_with(&rig, trial(&rig, 0), (struct rec_ended){ .gpu_mask = 0x4 });
+    assert_string_equal(trial(&rig, 0)->failed_on.ptr[1]->name, "GPU 2 of lab");
+    rig_fini(&rig);
+}
+
+static void test_a_broken_gpu_uses_no_budget(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, HEAD("1") "budget: {trials: 8, count: all}\n", 0xf, 0);
+    run(&rig, 0x2);
+    assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], 8);
+    rig_fini(&rig);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_blame_table),
+        cmocka_unit_test(test_broken_gpus_lose_no_point),
+        cmocka_unit_test(test_a_bug_pauses_without_extra_attempts),
+        cmocka_unit_test(test_a_faulty_gpu_gets_a_probe),
+        cmocka_unit_test(test_large_batches_fail_first),
+        cmocka_unit_test(test_busy_gpus_are_not_used),
+        cmocka_unit_test(test_a_trial_waits_for_a_free_gpu),
+        cmocka_unit_test(test_the_wait_has_a_limit),
+        cmocka_unit_test(test_fractions_use_idle_gpus_first),
+        cmocka_unit_test(test_a_crowded_trial_runs_alone),
+        cmocka_unit_test(test_a_substituted_gpu_gets_the_blame),
+        cmocka_unit_test(test_a_broken_gpu_uses_no_budget),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
