@@ -257,7 +257,7 @@ struct trial {
     bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
     bool excluded;      /* a user said that its result is to be ignored … */
     bool was_excluded;  /* … now or at any time before */
-    uint8_t blame;      /* enum blame of its last failure; BLAME_POINT stays */
+    uint8_t blame;      /* enum blame of its last failure */
     uint8_t moves;      /* to another place */
     uint8_t gpu_waits;  /* times that it was requeued for a GPU of its own */
     uint8_t move_waits; /* not recorded: its failures that wait for a move */
@@ -422,6 +422,7 @@ struct sweep {
     uint32_t retried_open;              /* trials that are `retried` */
     uint32_t retried_queued;            /* … and queued */
     uint32_t ended_since, failed_since; /* trials that ended since it was resumed */
+    uint32_t too_large_since;           /* those that failed for lack of GPU memory */
     int64_t created_ms;
     int64_t code_changed_ms;             /* TAG_PROJECT_CHANGED_AT; 0: never */
     const struct agent *succeeded_at[2]; /* the last two agents where it did */

@@ -18,6 +18,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "base/text.h"
@@ -419,15 +420,17 @@ void engine_reconcile_sweeps(struct engine *engine, struct effects *effects)
 
 /* ---- the failure breaker ---- */
 
-/* Bad points end first, so running trials count as not failed. */
+/* Bad points end first, so running trials count as not failed. Batches that do not fit
+ * a GPU are usual in a healthy search and fail quickly, so each result offsets one. */
 static bool fails_too_often(const struct sweep *sweep, uint32_t failed, uint32_t ended)
 {
     const struct budget *budget = &sweep->spec->budget;
     bool from_the_start = budget->failures_first > 0 && failed == ended
                           && failed >= budget->failures_first;
+    uint64_t offset = min_u64(sweep->too_large_since, ended - failed);
     return from_the_start
            || (ended >= FAILURES_SHARE_FROM
-               && (double)failed
+               && (double)failed - (double)offset
                       > budget->failures_share * (double)(ended + sweep->occupying));
 }
 

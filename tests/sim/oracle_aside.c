@@ -54,8 +54,7 @@ void oracle_check_taker(struct sim *sim, const struct record *record)
     struct o_trial *trial = oracle_trial(sim, record->key);
     uint64_t gpus = record->as.assigned.gpu_mask;
     SIM_CHECK(sim,
-              trial->moves_from != record->as.assigned.agent
-                  || (gpus != 0 && (gpus & trial->gpu_mask) == 0),
+              trial->moves_from != record->as.assigned.agent || gpus != trial->gpu_mask,
               "blame: %llx moves to where it failed", named(record->key));
     trial->moves_from = 0;
     trial->gpu_mask = gpus;

@@ -114,7 +114,6 @@ enum trust {
 };
 
 enum trust place_trust(const struct place *place, const struct agent *agent);
-enum trust gpu_trust(const struct agent *agent, unsigned device);
 /* A single command may not be safe to repeat, and servers replace their workers. */
 bool sweep_repeats_failures(const struct sweep *sweep);
 bool place_fails_often(const struct place *place);
@@ -146,6 +145,7 @@ unsigned attempt_evidence(const struct attempt *attempt, const struct rec_ended 
 struct failure *place_find_failure(const struct place *place,
                                    const struct trial *trial);
 bool trial_failed_on(const struct trial *trial, const struct place *place);
+/* The GPUs that the trial failed on; if some of them have never worked, only those. */
 uint64_t trial_failed_gpus(const struct trial *trial, const struct agent *agent);
 /* Whether a trial of the agent's current process has succeeded there. */
 bool place_is_proven(const struct place *place, const struct agent *agent);

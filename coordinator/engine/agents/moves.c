@@ -95,7 +95,7 @@ enum trust place_trust(const struct place *place, const struct agent *agent)
     return place->failures.len == 0 ? TRUST_UNTRIED : TRUST_FAILING;
 }
 
-enum trust gpu_trust(const struct agent *agent, unsigned device)
+static enum trust gpu_trust(const struct agent *agent, unsigned device)
 {
     return device < agent->gpus.len ? place_trust(agent->gpus.ptr[device], agent)
                                     : TRUST_UNTRIED;
@@ -118,7 +118,9 @@ struct target {
 };
 
 /* The agent's most trusted place for the trial, whether or not it has a free slot. */
-static struct target target_at(const struct agent *agent, const struct trial *trial)
+static struct target target_at(const struct agent *agent,
+                               const struct place *from,
+                               const struct trial *trial)
 {
     uint32_t count = trial->sweep->spec->run.resources.gpus;
     if (count == 0 || agent->slots == 0) { /* its GPUs are not known after a restart */
@@ -127,6 +129,7 @@ static struct target target_at(const struct agent *agent, const struct trial *tr
                                                   : place_trust(agent->node, agent) };
     }
     uint64_t tried = trial_failed_gpus(trial, agent);
+    tried |= from->gpu != 0 && from->agents.ptr[0] == agent ? from->gpu : 0;
     uint64_t open = agent_open_gpus(agent, count, tried) & ~tried;
     struct target target = { .trust = TRUST_WORKS };
     for (; target.trust != TRUST_NONE; target.trust--) {
@@ -176,7 +179,7 @@ static struct target find_target(const struct engine *engine,
         if (agent->node == from || !agent_can_run(engine, agent, trial->sweep)) {
             continue;
         }
-        struct target target = target_at(agent, trial);
+        struct target target = target_at(agent, from, trial);
         bool is_better = target.trust > best.trust
                          || (target.trust == best.trust && best.free == NULL);
         if (is_better && target.trust >= trust_needed(engine, trial, agent)) {

@@ -107,12 +107,16 @@ bool trial_failed_on(const struct trial *trial, const struct place *place)
 
 uint64_t trial_failed_gpus(const struct trial *trial, const struct agent *agent)
 {
-    uint64_t gpus = 0;
+    uint64_t all = 0;
+    uint64_t unproven = 0;
     for (size_t i = 0; i < trial->failed_on.len; i++) {
         const struct place *place = trial->failed_on.ptr[i];
-        gpus |= place->gpu != 0 && place->agents.ptr[0] == agent ? place->gpu : 0;
+        if (place->gpu != 0 && place->agents.ptr[0] == agent) {
+            all |= place->gpu;
+            unproven |= place->health != PLACE_PROVEN ? place->gpu : 0;
+        }
     }
-    return gpus;
+    return unproven != 0 ? unproven : all;
 }
 
 bool place_is_proven(const struct place *place, const struct agent *agent)
@@ -301,10 +305,8 @@ static void note_failure(struct engine *engine,
                                .attempt = attempt->number,
                                .node_ends = attempt->node_ends,
                                .has_trained = attempt->seen.len > 0 || is_long };
-    if (trial->blame != BLAME_POINT) {
-        trial->blame = (uint8_t)blame_for(attempt_evidence(attempt, ended)
-                                          | location_evidence(attempt, &at));
-    }
+    trial->blame = (uint8_t)blame_for(attempt_evidence(attempt, ended)
+                                      | location_evidence(attempt, &at));
     if (trial->blame == BLAME_POINT) {
         forget_failures(engine, trial);
     }

@@ -327,7 +327,7 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
             engine_notify_nothing_old(sweep);
             sweep_activate(engine, sweep);
         } else {
-            sweep->failed_since = 0;
+            sweep->failed_since = sweep->too_large_since = 0;
             sweep->ended_since = 0;
         }
     }

@@ -340,6 +340,8 @@ static enum err_code apply_ended(struct engine *engine,
     engine_note_duration(engine, attempt, ended);
     trial->lacked_space |= cause_is(record->cause, CAUSE_NO_SPACE);
     trial->at_fault = is_at_fault(ended);
+    trial->sweep->too_large_since +=
+        ended->gpu_out_of_memory && ended->state == TRIAL_FAILED;
     if (counts && trial->retries[cause] < UINT16_MAX) {
         trial->retries[cause]++;
     }

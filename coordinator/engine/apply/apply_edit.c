@@ -434,7 +434,7 @@ static enum err_code apply_edited(const struct engine *engine,
     sweep_add_revision(sweep, edited->text, edited->mlproject, edited->project, spec);
     sweep->revisions.ptr[sweep->revisions.len - 1]->submitted = edited->submitted;
     if (is_old_program(sweep, previous)) {
-        sweep->failed_since = sweep->ended_since = 0;
+        sweep->failed_since = sweep->too_large_since = sweep->ended_since = 0;
     }
     sweep_read_step_key(sweep, edited->tags, edited->tags_len);
     sweep->cursor = edited->cursor;
@@ -479,7 +479,7 @@ static void apply_code_change(struct sweep *sweep, const struct record *record)
             && num_parse_i64(str_from(said->tags[i].value), &ms) == ERR_OK) {
             /* A file server's clock may be ahead. */
             sweep->code_changed_ms = ms < record->time.ms ? ms : record->time.ms;
-            sweep->failed_since = sweep->ended_since = 0;
+            sweep->failed_since = sweep->too_large_since = sweep->ended_since = 0;
             sweep_learn_again(sweep);
         }
     }

@@ -132,6 +132,10 @@ static void place_waiters(struct engine *engine,
         if (offer.agent == NULL) {
             return;
         }
+        /* Idle GPUs may be what another sweep's reservation is waiting for. */
+        if ((offer.gpus & offer.agent->used_gpus) == 0) {
+            continue;
+        }
         offer.agent->gpus_reserved |= offer.gpus;
         agent_reindex(offer.agent);
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */

@@ -27,16 +27,23 @@ static uint64_t by_free_memory(const struct agent *agent, unsigned device)
     return agent->gpu_load.free_mib[device];
 }
 
+/* Also makes trials with several GPUs try other combinations. */
+static uint64_t by_fewest_failures(const struct agent *agent, unsigned device)
+{
+    return PLACE_FAILURES_MAX
+           - (device < agent->gpus.len ? agent->gpus.ptr[device]->failures.len : 0);
+}
+
 static uint64_t by_fewest_trials(const struct agent *agent, unsigned device)
 {
-    return (uint64_t)parts_left(agent, device) * 2
-           + (gpu_trust(agent, device) != TRUST_FAILING);
+    return (uint64_t)parts_left(agent, device) << 32
+           | by_fewest_failures(agent, device);
 }
 
 static uint64_t by_most_trials(const struct agent *agent, unsigned device)
 {
-    return (uint64_t)agent->used_gpu_parts[device] * 2
-           + (gpu_trust(agent, device) != TRUST_FAILING);
+    return (uint64_t)agent->used_gpu_parts[device] << 32
+           | by_fewest_failures(agent, device);
 }
 
 /* Up to `count` devices; the lowest wins a tie. */

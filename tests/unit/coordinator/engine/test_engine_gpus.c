@@ -184,6 +184,30 @@ static void test_large_batches_fail_first(void **state)
     rig_fini(&rig);
 }
 
+static enum sweep_state state_if_one_fits_in(uint32_t period)
+{
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0x1, 0);
+    rig.points = 0;
+    while (sweep(&rig)->live > 0) {
+        if (on(&rig, 0x1)->number % period == 0) {
+            succeed(&rig, on(&rig, 0x1));
+        } else {
+            fail_with(&rig, on(&rig, 0x1), no_memory);
+        }
+    }
+    enum sweep_state state = sweep(&rig)->state;
+    rig_fini(&rig);
+    return state;
+}
+
+static void test_results_offset_large_batches(void **state)
+{
+    UNUSED(state);
+    assert_int_equal(state_if_one_fits_in(3), SWEEP_FINISHED);
+    assert_int_equal(state_if_one_fits_in(10), SWEEP_PAUSED);
+}
+
 static void test_busy_gpus_are_not_used(void **state)
 {
     UNUSED(state);
@@ -287,6 +311,7 @@ int main(void)
         cmocka_unit_test(test_a_bug_pauses_without_extra_attempts),
         cmocka_unit_test(test_a_faulty_gpu_gets_a_probe),
         cmocka_unit_test(test_large_batches_fail_first),
+        cmocka_unit_test(test_results_offset_large_batches),
         cmocka_unit_test(test_busy_gpus_are_not_used),
         cmocka_unit_test(test_a_trial_waits_for_a_free_gpu),
         cmocka_unit_test(test_the_wait_has_a_limit),
