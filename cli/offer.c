@@ -55,7 +55,6 @@ read_sample(const struct opts *opts, int64_t *ms_out, struct err *err)
 
 enum err_code offer_read(const struct opts *opts, struct offer *out, struct err *err)
 {
-    struct gpus gpus;
     *out = (struct offer){ .resources = { .gpus = opts->values[OPT_GPUS] },
                            .no_bind = opt_given(opts, OPT_NO_BIND) };
     struct opt_reader r = { .opts = opts, .err = err };
@@ -66,9 +65,8 @@ enum err_code offer_read(const struct opts *opts, struct offer *out, struct err 
         || read_sample(opts, &out->usage_ms, err) != ERR_OK) {
         return err->code;
     }
-    return out->resources.gpus != NULL
-               ? gpus_parse(out->resources.gpus, "--gpus", &gpus, err)
-               : ERR_OK;
+    return out->resources.gpus != NULL ? resources_check_gpus(out->resources.gpus, err)
+                                       : ERR_OK;
 }
 
 void offer_warn_unused(const struct opts *opts, enum opt_id web)

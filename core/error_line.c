@@ -20,6 +20,17 @@ static const char *const beginnings[] = {
     "reference_type=",
     "object_type=",
     "wandb: ",
+    "CUDA kernel errors might be ", /* PyTorch's hints after a GPU error … */
+    "HIP kernel errors might be ",
+    "For debugging consider passing ",
+    "For more detailed error information, run with CUDA",
+    "Compile with `TORCH_USE_",
+    "Device-side assertion",
+    "GPU device may be out of range",
+    "Search for `cuda",
+    "Search for `hip",
+    "Exception raised from ", /* … and its C++ stack */
+    "frame #",
 };
 /* Likewise, where blanks stand before them: places in the source. */
 static const char *const places[] = { "at ", "from ", "File \"", "@ ", "..." };
@@ -53,7 +64,38 @@ static bool is_reason(struct str line)
     struct str text = str_trim(line);
     bool is_indented = text.len > 0 && text.ptr != line.ptr;
     return has_word(text) && !begins_with_one(text, beginnings, ARRAY_LEN(beginnings))
-           && !(is_indented && begins_with_one(text, places, ARRAY_LEN(places)));
+           && !(is_indented && begins_with_one(text, places, ARRAY_LEN(places)))
+           /* torchrun stops the other ranks, and NCCL warns as they exit. */
+           && !str_contains(text, " closing signal SIG")
+           && !str_contains(text, "destroy_process_group() was not called")
+           && !str_contains(text, "process group has NOT been destroyed");
+}
+
+/* torch.distributed starts each line of a traceback with "[rank0]: ". */
+static struct str without_rank(struct str line)
+{
+    size_t end = str_find(line, STR_LIT("]:"));
+    if (!str_starts(line, STR_LIT("[rank")) || end == line.len) {
+        return line;
+    }
+    return str_sub(line, end + (str_at(line, end + 2) == ' ' ? 3 : 2), line.len);
+}
+
+/* torchrun follows a worker's error with its own traceback and a summary. That is the
+ * only cause of a worker killed by a signal, except for SIGABRT. */
+static struct str without_torchrun(struct str text)
+{
+    struct str rest = text;
+    size_t end = text.len;
+    for (struct str line; str_split_next(&rest, '\n', &line);) {
+        if (str_contains(line, "failed (exitcode: ")
+            && str_contains(line, ") local_rank: ")) {
+            bool is_killed = str_contains(line, "(exitcode: -")
+                             && !str_contains(line, "(exitcode: -6)");
+            end = is_killed ? text.len : (size_t)(line.ptr - text.ptr);
+        }
+    }
+    return str_sub(text, 0, end);
 }
 
 static void add_beginning(struct str line, struct strbuf *out)
@@ -90,13 +132,13 @@ void error_line(struct str output, struct strbuf *out)
 {
     AUTO_STRBUF struct strbuf plain = STRBUF_INIT(output.len * 4 + 64);
     printable_add_plain(output, &plain);
-    struct str rest = without_lists(strbuf_str(&plain));
+    struct str rest = without_lists(without_torchrun(strbuf_str(&plain)));
     while (rest.len > 0) {
         size_t begin = rest.len;
         while (begin > 0 && rest.ptr[begin - 1] != '\n') {
             begin--;
         }
-        struct str line = str_sub(rest, begin, rest.len);
+        struct str line = without_rank(str_sub(rest, begin, rest.len));
         if (is_reason(line)) {
             add_beginning(str_trim(line), out);
             return;

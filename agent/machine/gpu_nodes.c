@@ -55,6 +55,19 @@ void gpu_nodes_nvidia(const char *root, bool probe, struct gpu_nodes *out)
     }
 }
 
+bool gpu_nodes_are_incomplete(const char *root, const struct gpu_nodes *nodes)
+{
+    for (uint32_t i = 0; i < nodes->len; i++) {
+        AUTO_FREE char *instances =
+            mem_printf("/proc/driver/nvidia/capabilities/gpu%u/mig", nodes->open[i]);
+        if (entries_in(root, instances) > 0) {
+            return true;
+        }
+    }
+    AUTO_FREE char *wsl = mem_printf("%s/dev/dxg", root);
+    return fsx_exists(wsl);
+}
+
 /* The driver lists processors too, which have no SIMD units, and tells nothing of a
  * device that we may not open. */
 void gpu_nodes_amd(const char *root, struct gpu_nodes *out)

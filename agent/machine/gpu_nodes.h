@@ -18,4 +18,8 @@ struct gpu_nodes {
 void gpu_nodes_nvidia(const char *root, bool probe, struct gpu_nodes *out);
 void gpu_nodes_amd(const char *root, struct gpu_nodes *out);
 
+/* Whether there are devices that only nvidia-smi lists: those of WSL2, or MIG instances
+ * on one of the nodes. */
+bool gpu_nodes_are_incomplete(const char *root, const struct gpu_nodes *nodes);
+
 #endif

@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "agent/machine/cgroup.h"
-#include "agent/machine/gpu_nodes.h"
+#include "agent/machine/gpu_list.h"
 #include "agent/machine/limit_text.h"
 #include "base/assert.h"
 #include "base/mem.h"
@@ -27,6 +27,8 @@
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define HOST_SIZE      256
+/* More than a desktop takes. */
+#define GPU_BUSY_MIB 1024
 
 extern char **environ;
 
@@ -226,6 +228,14 @@ static void find_job_id(const struct resources_system *system,
     found->job_node = variable(system, "SLURMD_NODENAME");
 }
 
+bool resources_in_job(void)
+{
+    const struct resources_system here = { .environ = (const char *const *)environ };
+    struct resources_found found = { .job_id = NULL };
+    find_job_id(&here, &found);
+    return found.job_id != NULL;
+}
+
 /* ---- devices ---- */
 
 /* True when the variable is set: what it shows is all that there is for us. */
@@ -241,7 +251,12 @@ static bool gpus_by(const struct resources_system *system,
     bool by_slurm = strcmp(name, variable_name) != 0;
     gpus_parse_visible(text, &found->gpus);
     found->gpus.variable = variable_name;
-    found->gpus.by_bus = by_slurm;
+    /* People and batch systems take indexes from nvidia-smi, whereas CUDA by default
+     * counts from the fastest device. */
+    const char *order = variable(system, "CUDA_DEVICE_ORDER");
+    found->gpus.by_bus = by_slurm
+                         || (isdigit((unsigned char)found->gpus.names[0][0])
+                             && (order == NULL || strcmp(order, "FASTEST_FIRST") != 0));
     found->gpus_by = by_slurm ? RESOURCES_BY_SLURM : RESOURCES_BY_VARIABLE;
     return true;
 }
@@ -279,26 +294,38 @@ static bool has_machine_numbers(const struct gpu_nodes *nodes, const struct gpus
     return beyond && nodes->len > 0;
 }
 
+/* Returns whether they are AMD's. */
+static bool find_nodes(const char *root, bool probe, struct gpu_nodes *nodes)
+{
+    gpu_nodes_nvidia(root, probe, nodes);
+    if (nodes->all > 0) {
+        return false;
+    }
+    gpu_nodes_amd(root, nodes);
+    return nodes->all > 0;
+}
+
 static void find_gpus(const struct resources_system *system,
                       struct resources_found *found)
 {
     const char *root = system->root != NULL ? system->root : "";
     struct gpu_nodes nodes;
-    gpu_nodes_nvidia(root, found->job_id != NULL, &nodes);
-    bool is_amd = nodes.all == 0;
-    if (is_amd) {
-        gpu_nodes_amd(root, &nodes);
-        is_amd = nodes.all > 0;
-    }
+    bool is_amd = find_nodes(root, found->job_id != NULL, &nodes);
+    bool needs_list = gpu_nodes_are_incomplete(root, &nodes);
     const char *by = is_amd ? GPUS_BY_ROCR : GPUS_BY_CUDA;
     bool is_limited = nodes.len < nodes.all;
     if (is_amd && gpus_by(system, GPUS_BY_HIP, GPUS_BY_HIP, found)) {
         return;
     }
-    if (gpus_by(system, by, by, found)) {
+    /* AMD's runtime obeys CUDA's variable too. */
+    if (gpus_by(system, by, by, found)
+        || gpus_by(system, GPUS_BY_CUDA, GPUS_BY_CUDA, found)) {
         if (is_limited && found->job_id != NULL
             && has_machine_numbers(&nodes, &found->gpus)) {
             gpus_renumber(&nodes, &found->gpus);
+        } else if (found->job_id == NULL && (nodes.len > 0 || needs_list)) {
+            /* CUDA ignores the rest of the list as well. */
+            found->gpus.len = gpu_list_first_missing(root, &nodes, &found->gpus);
         }
         return;
     }
@@ -310,8 +337,56 @@ static void find_gpus(const struct resources_system *system,
         return;
     }
     gpus_count(nodes.len, &found->gpus);
+    if (needs_list) {
+        gpu_list_devices(root, &found->gpus);
+    }
     found->gpus.variable = by;
     found->gpus_by = is_limited ? RESOURCES_BY_DEVICES : RESOURCES_BY_MACHINE;
+}
+
+enum err_code resources_check_gpus(const char *list, struct err *err)
+{
+    struct gpus gpus;
+    struct gpu_nodes nodes;
+    if (gpus_parse(list, "--gpus", &gpus, err) != ERR_OK) {
+        return err->code;
+    }
+    find_nodes("", false, &nodes);
+    size_t missing = gpu_list_first_missing("", &nodes, &gpus);
+    if (missing == gpus.len) {
+        return ERR_OK;
+    }
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(TEXT_BYTES_MAX);
+    struct gpus all;
+    gpus_count(nodes.len, &all);
+    gpu_list_devices("", &all);
+    for (size_t i = 0; i < all.len; i++) {
+        strbuf_addf(&names, "%s%s", i > 0 ? "," : "", all.names[i]);
+    }
+    return err_set(err, ERR_USAGE,
+                   "this machine has no GPU %s: --gpus takes a list of devices, not a "
+                   "count; for all of them, pass --gpus %s",
+                   gpus.names[missing], strbuf_cstr(&names));
+}
+
+void resources_print_gpu_slots(size_t count, struct strbuf *out)
+{
+    struct resources_found found;
+    struct gpu_load loads[GPUS_PER_AGENT_MAX];
+    uint64_t mask = 0;
+    resources_find(&(struct resources_system){ .root = NULL }, &found);
+    gpu_list_loads(&found.gpus, loads);
+    for (size_t i = 0; i < found.gpus.len; i++) {
+        if (i >= count && found.job_id == NULL && loads[i].used_mib > GPU_BUSY_MIB) {
+            break;
+        }
+        mask |= (uint64_t)1 << found.gpus.numbers[loads[i].at];
+        if ((i + 1) % count == 0) {
+            gpus_print_env(&found.gpus, mask, out);
+            strbuf_addc(out, '\n');
+            mask = 0;
+        }
+    }
 }
 
 /* ---- all ---- */

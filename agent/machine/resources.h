@@ -51,6 +51,17 @@ struct resources_system {
 void resources_find(const struct resources_system *system,
                     struct resources_found *found);
 
+/* Whether this process runs in a batch job. */
+bool resources_in_job(void);
+
+/* ERR_USAGE if the value of --gpus is malformed, or has a device that is known not to
+ * exist on this machine. */
+enum err_code resources_check_gpus(const char *list, struct err *err) MUST_USE;
+
+/* Appends a line of gpus_print_env for each group of `count` free GPUs of this machine,
+ * or for the emptiest group if too few are free. */
+void resources_print_gpu_slots(size_t count, struct strbuf *out);
+
 /* What the user says in place of what is found. Zeroed: nothing. */
 struct resources_wanted {
     uint32_t cpus;

@@ -14,6 +14,19 @@
 
 #define LIMIT_OPTIONS OPT_SLOTS, OPT_CPUS, OPT_MEMORY, OPT_GPUS
 
+/* They are stored among a machine's limits. */
+static const char *const gpu_variables[] = { GPUS_BY_CUDA, GPUS_BY_HIP, GPUS_BY_ROCR };
+
+static bool has_gpu_variable(void)
+{
+    for (size_t i = 0; i < ARRAY_LEN(gpu_variables); i++) {
+        if (environ_or(gpu_variables[i], NULL) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_any_given(const struct opts *opts, const uint8_t *list)
 {
     while (*list != OPT_NR && opts->values[*list] == NULL) {
@@ -117,7 +130,10 @@ void place_warn_of_earlier(const struct opts *opts, const char *home, const char
         return;
     }
     place_read(home, name, &earlier);
-    if (earlier.first_pool != NULL || place_limits(&earlier) != NULL) {
+    for (size_t i = 0; i < ARRAY_LEN(gpu_variables) && has_gpu_variable(); i++) {
+        json_object_del(place_limits(&earlier), gpu_variables[i]);
+    }
+    if (earlier.first_pool != NULL || json_object_size(place_limits(&earlier)) > 0) {
         AUTO_FREE char *text = place_describe(&earlier);
         output_say("the last sweep named %s ran on %s; without these options, the new "
                    "one runs on all of this machine",
@@ -126,6 +142,27 @@ void place_warn_of_earlier(const struct opts *opts, const char *home, const char
 }
 
 /* ---- changes ---- */
+
+/* Stores the user's GPU variables, or else sets the stored ones and returns true. Those
+ * of a batch job are valid only in that job, and --gpus overrides them all. */
+static bool keep_gpu_variables(json_t *limits, const struct opts *opts)
+{
+    bool is_overridden = opts->values[OPT_GPUS] != NULL || resources_in_job();
+    bool is_replaced = is_overridden || has_gpu_variable();
+    bool is_restored = false;
+    for (size_t i = 0; i < ARRAY_LEN(gpu_variables); i++) {
+        const char *name = gpu_variables[i];
+        if (is_replaced) {
+            json_object_del(limits, name);
+            json_put_optional(limits, name,
+                              is_overridden ? NULL : environ_nonempty(name));
+        } else if (json_str(limits, name) != NULL) {
+            /* No other thread is running. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+            is_restored = setenv(name, json_str(limits, name), 1) == 0;
+        }
+    }
+    return is_restored;
+}
 
 /* Fills in the limits that the options leave open, and returns whether there were any.
  * The others are remembered. */
@@ -147,8 +184,11 @@ static bool use_this_machine(struct launch *place, struct opts *opts)
             || (opts->values[*id] == NULL && json_str(own, about.name) != NULL);
         opts->values[*id] = json_str(own, about.name);
     }
+    is_remembered = keep_gpu_variables(own, opts) || is_remembered;
     if (json_object_size(own) > 0) {
         json_put(all, place->machine, json_incref(own));
+    } else {
+        json_object_del(all, place->machine);
     }
     place->first_pool = place->pool = place->job_pool = NULL;
     place->is_submitted = false;

@@ -2,9 +2,11 @@
 /* try_draft.c – runs the sweep files that `winnow init --try` drafts. */
 #include "cli/io/io.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "agent/machine/gpu_list.h"
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
@@ -57,6 +59,22 @@ void try_draft_show(const json_t *report)
     (void)fputs(strbuf_cstr(&out), stderr);
 }
 
+/* Whatever its source suggests, the program gets the emptiest GPU, if there is one. */
+static enum err_code give_gpu(const struct gpus *gpus,
+                              char **text,
+                              struct try_options *options,
+                              struct err *err)
+{
+    struct gpu_load loads[GPUS_PER_AGENT_MAX];
+    if (gpus->len == 0) {
+        return ERR_OK;
+    }
+    gpu_list_loads(gpus, loads);
+    options->gpu = isnan(loads[0].used_mib) ? NULL : gpus->names[loads[0].at];
+    options->gpu_mib = loads[0].used_mib;
+    return spec_text_replace(text, "run.resources.gpus", "1", err);
+}
+
 enum err_code try_draft(const char *text,
                         const char *limit,
                         json_t *writes,
@@ -65,7 +83,11 @@ enum err_code try_draft(const char *text,
 {
     CLEANUP(try_sweep_fini) struct try_sweep sweep = { .options = { .limit = limit } };
     AUTO_FREE char *backup = NULL;
-    if (open_draft(text, &sweep, err) != ERR_OK
+    AUTO_FREE char *tried = mem_strdup(text);
+    struct resources_found here;
+    resources_find(&(struct resources_system){ .root = NULL }, &here);
+    if (give_gpu(&here.gpus, &tried, &sweep.options, err) != ERR_OK
+        || open_draft(tried, &sweep, err) != ERR_OK
         || backup_create(&backup, err) != ERR_OK) {
         return err->code;
     }

@@ -14,6 +14,8 @@
 #include "core/spec/input_spec.h"
 #include "package/data_hash.h"
 
+#define GPU_SAMPLE_MS 500
+
 struct try_run {
     const struct try_sweep *sweep;
     struct spec_file single; /* with one trial */
@@ -130,6 +132,8 @@ static int run_trial(struct try_run *run, struct err *err)
         .describe_progress = describe_progress,
         .workers.attachment.has_pool = run->spec->pools_len > 0,
         .workers.observer = saved_files_observer(run->files),
+        .workers.offer.resources.gpus = run->sweep->options.gpu,
+        .workers.offer.usage_ms = run->sweep->options.gpu != NULL ? GPU_SAMPLE_MS : 0,
         .sweep_id_out = &run->sweep_id,
     };
     /* As in `run`, a frozen or fetched project, or a part of one, is packaged. */
@@ -165,7 +169,8 @@ int try_run_point(const struct try_sweep *sweep, const double *x, json_t **repor
                                        .home = run.home,
                                        .sweep_id = run.sweep_id,
                                        .defaults = sweep->defaults,
-                                       .files = run.files };
+                                       .files = run.files,
+                                       .options = &sweep->options };
     if (try_report(&source, report, &err) != ERR_OK) {
         return output_fail(&err);
     }

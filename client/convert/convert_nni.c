@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/base.h"
+#include "core/gpu_share.h"
 
 struct nni {
     struct conversion *c;
@@ -293,11 +294,55 @@ static void add_field(struct nni *n,
                 seconds ? "s" : "");
 }
 
+static void add_gpus(struct nni *n, struct strbuf *run)
+{
+    const struct yaml_node *local = setting(n, "trainingService", "localConfig");
+    const struct yaml_node *count = setting(n, "trialGpuNumber", "trial.gpuNum");
+    const char *limit = node_text(node_get(local, "maxTrialNumberPerGpu"),
+                                  node_text(node_get(local, "maxTrialNumPerGpu"), "1"));
+    uint64_t trials = 1;
+    if (count == NULL || count->kind != YAML_SCALAR
+        || yaml_scalar_kind(count) == YAML_NULL) {
+        return;
+    }
+    double gpus = conversion_number(n->c, "trialGpuNumber", "its value", count);
+    bool is_shared = num_parse_u64(str_from(limit), &trials) == ERR_OK && trials > 1;
+    if (is_shared && gpus > 1) {
+        conversion_warn(n->c, "maxTrialNumberPerGpu",
+                        "not converted; trials with several GPUs cannot share them");
+    } else if (is_shared) {
+        gpus *= floor(GPU_PARTS / (double)trials) / GPU_PARTS;
+    }
+    strbuf_addf(run, ", resources: {gpus: %g}", gpus);
+}
+
+/* The choice of devices belongs to the machine, so a sweep file has no key for it. */
+static void warn_of_devices(struct nni *n)
+{
+    AUTO_STRBUF struct strbuf list = STRBUF_INIT(YAML_BYTES_MAX);
+    const struct yaml_node *local = setting(n, "trainingService", "localConfig");
+    const struct yaml_node *indices = node_get(local, "gpuIndices");
+    const char *text = indices != NULL ? literal_text(n->c, indices, LITERAL_JSON) : "";
+    for (; *text != '\0'; text++) { /* an integer, a list, or a string with commas */
+        if (strchr("0123456789,", *text) != NULL) {
+            strbuf_addc(&list, *text);
+        }
+    }
+    if (list.len > 0) {
+        conversion_warn(n->c, "gpuIndices", "pass `--gpus %s` to `winnow run`",
+                        strbuf_cstr(&list));
+    } else if (strcasecmp(node_text(node_get(local, "useActiveGpu"), ""), "true")
+               == 0) {
+        conversion_warn(n->c, "useActiveGpu",
+                        "free GPUs are preferred; to use busy ones too, list them in "
+                        "--gpus of `winnow run`");
+    }
+}
+
 static void add_limits(struct nni *n)
 {
     struct strbuf AUTO_STRBUF budget = STRBUF_INIT(YAML_BYTES_MAX);
     struct strbuf AUTO_STRBUF run = STRBUF_INIT(YAML_BYTES_MAX);
-    struct strbuf AUTO_STRBUF gpus = STRBUF_INIT(YAML_BYTES_MAX);
     add_field(n, "trials", setting(n, "maxTrialNumber", "maxTrialNum"), &budget);
     add_field(n, "time", setting(n, "maxExperimentDuration", "maxExecDuration"),
               &budget);
@@ -307,10 +352,7 @@ static void add_limits(struct nni *n)
     }
     conversion_add_section(n->c, "budget", &budget, "");
     add_field(n, "parallel", node_get(n->config, "trialConcurrency"), &run);
-    add_field(n, "gpus", setting(n, "trialGpuNumber", "trial.gpuNum"), &gpus);
-    if (gpus.len > 0) {
-        strbuf_addf(&run, ", resources: {%s}", strbuf_cstr(&gpus) + 2);
-    }
+    add_gpus(n, &run);
     add_field(n, "time_limit", node_get(n->config, "maxTrialDuration"), &run);
     conversion_add_section(n->c, "run", &run, "");
 }
@@ -344,6 +386,7 @@ void convert_nni(struct conversion *c,
     add_project(&n);
     add_command(&n);
     add_limits(&n);
+    warn_of_devices(&n);
     if (node_get(config, "advisor") != NULL) {
         conversion_warn(c, "advisor",
                         "not supported; the `auto` sampler is used instead");

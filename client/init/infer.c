@@ -264,15 +264,21 @@ static void draft_run(struct inference *init)
     struct draft *draft = &init->draft;
     struct python_command python;
     bool preloads = python_command_parse(draft->words.ptr, draft->words.len, &python);
-    bool uses_gpu = source_uses_gpu(strbuf_str(&init->source));
+    const json_t *observed =
+        json_object_get(json_array_get(init->input.reports, 0), "uses_gpu");
+    bool uses_gpu = observed != NULL ? json_is_true(observed)
+                                     : source_uses_gpu(strbuf_str(&init->source));
     const char *value =
         draft_keep(draft, "{parallel: %s%s%s}", init->result->is_alone ? "1" : "auto",
                    preloads ? ", preload: true" : "",
-                   uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}" : "");
+                   uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}"
+                   : observed != NULL              ? ", resources: {gpus: 0}"
+                                                   : "");
     draft_add_key(draft, "run", value,
                   init->result->is_alone             ? "trials share their files"
                   : uses_gpu && !init->input.has_gpu ? NO_GPU_NOTE
                   : uses_gpu                         ? "one GPU for each trial"
+                  : observed != NULL                 ? "the trial did not use its GPU"
                   : preloads
                       ? "few trials at a time, and imports only once"
                       : "limits concurrent trials, so that the sampler can learn");

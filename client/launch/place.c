@@ -167,7 +167,8 @@ char *place_describe(const struct launch *launch)
         strbuf_addf(&text, "machine %s", text_or(launch->machine, "of its command"));
         json_object_foreach(place_limits(launch), option, value)
         {
-            strbuf_addf(&text, " %s %s", option, json_string_value(value));
+            strbuf_addf(&text, " %s%c%s", option, option[0] == '-' ? ' ' : '=',
+                        json_string_value(value));
         }
     }
     return strbuf_take(&text);

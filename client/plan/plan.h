@@ -241,6 +241,8 @@ json_t *try_value_json(const struct space *space, size_t i, double x) MUST_USE;
 
 struct try_options {
     const char *limit; /* replaces `run.time_limit`; may be NULL */
+    const char *gpu;   /* the device whose use is observed; may be NULL */
+    double gpu_mib;    /* its used memory before the trial; NaN: unknown */
 };
 
 /* Rewrites a sweep file to run the point x with a time limit, without pruning, retries,
@@ -260,6 +262,7 @@ struct try_source {
     const char *sweep_id;
     const json_t *defaults; /* of try_defaults */
     const struct saved_files *files;
+    const struct try_options *options;
 };
 
 /* Fills `report` with the fields that docs/reference/json.md lists for `plan --try`. */

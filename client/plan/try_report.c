@@ -241,6 +241,33 @@ static json_t *put_metrics(const struct sweep_spec *spec,
     return names;
 }
 
+/* Even an idle CUDA context takes more, and keeps it until the process exits. */
+#define GPU_CONTEXT_MIB 50
+#define GPU_SAMPLES_MIN 4
+
+/* Adds nothing if the trial was too short or did not finish, or if another program has
+ * freed memory meanwhile. */
+static void put_gpu_use(double before_mib, const json_t *metrics, json_t *report)
+{
+    const double mib_per_mb = 1e6 / (1024 * 1024);
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *metric = json_array_get(metrics, i);
+        if (strcmp(json_text(metric, "key"), "system/gpu_0_memory_usage_megabytes")
+            != 0) {
+            continue;
+        }
+        double rise = json_num(metric, "max") * mib_per_mb - before_mib;
+        double fall = before_mib - json_num(metric, "min") * mib_per_mb;
+        if (rise > GPU_CONTEXT_MIB) {
+            json_put_bool(report, "uses_gpu", true);
+        } else if (fall < GPU_CONTEXT_MIB
+                   && json_int(metric, "count") >= GPU_SAMPLES_MIN
+                   && strcmp(json_text(report, "end"), "ended") == 0) {
+            json_put_bool(report, "uses_gpu", false);
+        }
+    }
+}
+
 static const char *trend_of(const json_t *points)
 {
     size_t len = json_array_size(points);
@@ -463,6 +490,9 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
         return err->code;
     }
     put_end(trial, report);
+    if (run->options->gpu != NULL) {
+        put_gpu_use(run->options->gpu_mib, found, report);
+    }
     saved_files_report(run->files, report);
     json_put(report, "params", json_incref(json_object_get(trial, "params")));
     put_last_lines(&log, report);

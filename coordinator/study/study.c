@@ -21,6 +21,7 @@
 #include "coordinator/engine/engine.h"
 #include "coordinator/engine/schedule/suggest.h"
 #include "core/error_json.h"
+#include "core/gpu_share.h"
 #include "metrics/metric_line.h"
 
 /* No request of the host has it. */
@@ -349,6 +350,11 @@ static void on_info(const struct study_session *study, struct strbuf *answers)
     }
     strbuf_addf(answers, "},\"done\":%" PRIu32,
                 summary.counts[TRIAL_FINISHED] + summary.counts[TRIAL_PRUNED]);
+    const struct resources *need = &spec->run.resources;
+    if (need->gpus > 0) {
+        strbuf_addf(answers, ",\"gpus\":%g",
+                    (double)gpu_amount(need->gpus, need->gpu_share) / GPU_PARTS);
+    }
     if (summary.infeasible) {
         strbuf_addf(answers, ",\"closest\":%" PRIu32, summary.best_trial);
     }

@@ -14,6 +14,7 @@ from typing import Any
 
 from winnow._dependencies import knows_bytecode
 from winnow._function_check import FunctionCheck
+from winnow._gpus import worker_environments
 from winnow._inspection import guarded
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError
@@ -165,9 +166,14 @@ class _Run:
 
 
 def _workers(task: Task, options: Options) -> Workers:
+    gpus = task.study._info.get("gpus", 0)
     if options.processes:
-        return Processes(task)
+        environments = worker_environments(gpus, options.jobs)
+        options.jobs = len(environments)
+        return Processes(task, environments)
     if options.jobs > 1:
+        if gpus >= 1:
+            warn("all threads see the same GPUs; pass processes=True to give each trial its own")
         return Threads(task)
     return CallingThread(task)
 

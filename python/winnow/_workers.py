@@ -16,7 +16,7 @@ import signal
 import threading
 import time
 import traceback
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
 from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_trees, terminate_self
@@ -195,7 +195,8 @@ def _exit_with(parent: int) -> None:
 
 
 def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int,
-          first: int) -> None:
+          first: int, environment: Mapping[str, str]) -> None:
+    os.environ.update(environment)
     restore_handlers()
     after_fork()
     reseed(first)
@@ -226,10 +227,12 @@ def _died(status: int) -> Outcome:
 
 
 class _Process:
-    def __init__(self, task: Task, first: int) -> None:
+    def __init__(self, task: Task, first: int, slot: int, environment: Mapping[str, str]) -> None:
+        self.slot = slot
         context = multiprocessing.get_context("fork")  # so the function need not be picklable
         self.pipe, theirs = context.Pipe()
-        self.process = context.Process(target=_work, args=(task, theirs, os.getpid(), first))
+        self.process = context.Process(target=_work,
+                                       args=(task, theirs, os.getpid(), first, environment))
         before_fork()
         self.process.start()
         theirs.close()
@@ -244,15 +247,18 @@ class Processes:
     """A worker that dies fails its trial, and is replaced. So is one whose trial raised an
     exception, because a CUDA error, for example, would fail all later trials in that process."""
 
-    def __init__(self, task: Task) -> None:
+    def __init__(self, task: Task, environments: Sequence[Mapping[str, str]]) -> None:
         self._task = task
+        self._environments = environments  # by slot
         self._workers: list[_Process] = []
 
     def start(self, trial: Trial) -> None:
         worker = next((one for one in self._workers
                        if one.trial is None and one.process.is_alive()), None)
         if worker is None:
-            worker = _Process(self._task, trial.number)
+            taken = {one.slot for one in self._workers if one.trial is not None}
+            slot = min(set(range(len(self._environments))) - taken)
+            worker = _Process(self._task, trial.number, slot, self._environments[slot])
             self._workers.append(worker)
         worker.trial = trial
         with contextlib.suppress(ConnectionError):  # collect() notices

@@ -5,6 +5,7 @@
 #include "tests/lib/test.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "agent/machine/limit_text.h"
 #include "base/mem.h"
@@ -209,6 +210,8 @@ static void test_devices_of_the_machine(void **state)
     look(&machine, rocr, &found);
     assert_int_equal(found.gpus.len, 1);
     assert_int_equal(found.gpus.numbers[0], 1);
+    look(&machine, (const char *[]){ "CUDA_VISIBLE_DEVICES=1", NULL }, &found);
+    assert_int_equal(found.gpus.len, 1);
     tmpdir_fini(&machine.dir);
 }
 
@@ -269,6 +272,60 @@ static void test_some_devices_only(void **state)
     look(&machine, visible, &found);
     assert_int_equal(found.gpus.len, 1);
     assert_string_equal(found.gpus.names[0], "1");
+    tmpdir_fini(&machine.dir);
+}
+
+static void put_nvidia_smi(struct machine *machine, const char *output)
+{
+    static const char tool[] = "/usr/lib/wsl/lib/nvidia-smi";
+    AUTO_FREE char *script = mem_printf("#!/bin/sh\necho '%s'\n", output);
+    AUTO_FREE char *path = mem_printf("%s%s", machine->dir.path, tool);
+    put(machine, tool, script);
+    assert_int_equal(chmod(path, 0700), 0);
+}
+
+static void test_wsl(void **state)
+{
+    UNUSED(state);
+    static const char *const beyond[] = { "CUDA_VISIBLE_DEVICES=1,2,0", NULL };
+    static const char *const fastest[] = { "CUDA_VISIBLE_DEVICES=1",
+                                           "CUDA_DEVICE_ORDER=FASTEST_FIRST", NULL };
+    struct machine machine;
+    struct resources_found found;
+    machine_init(&machine, "0-15");
+    put(&machine, "/dev/dxg", "");
+    put_nvidia_smi(&machine, "GPU 0: RTX (UUID: GPU-aa)\nGPU 1: RTX (UUID: GPU-bb)");
+    look(&machine, NULL, &found);
+    assert_int_equal(found.gpus.len, 2);
+    assert_string_equal(found.gpus.names[1], "1");
+    look(&machine, beyond, &found);
+    assert_int_equal(found.gpus.len, 1);
+    assert_true(found.gpus.by_bus);
+    look(&machine, fastest, &found);
+    assert_false(found.gpus.by_bus);
+    put_nvidia_smi(&machine, "Failed to initialize NVML");
+    look(&machine, beyond, &found);
+    assert_int_equal(found.gpus.len, 3);
+    tmpdir_fini(&machine.dir);
+}
+
+static void test_mig(void **state)
+{
+    UNUSED(state);
+    struct machine machine;
+    struct resources_found found;
+    machine_init(&machine, "0-15");
+    put(&machine, "/proc/driver/nvidia/gpus/0000:17:00.0/information", "");
+    put(&machine, "/proc/driver/nvidia/gpus/0000:65:00.0/information", "");
+    put(&machine, "/proc/driver/nvidia/capabilities/gpu0/mig/gi1/access", "");
+    put_nvidia_smi(&machine, "GPU 0: A100 (UUID: GPU-aa)\n"
+                             "  MIG 3g.20gb     Device  0: (UUID: MIG-11)\n"
+                             "  MIG 3g.20gb     Device  1: (UUID: MIG-22)\n"
+                             "GPU 1: A100 (UUID: GPU-bb)");
+    look(&machine, NULL, &found);
+    assert_int_equal(found.gpus.len, 3);
+    assert_string_equal(found.gpus.names[0], "MIG-11");
+    assert_string_equal(found.gpus.names[2], "GPU-bb");
     tmpdir_fini(&machine.dir);
 }
 
@@ -363,6 +420,8 @@ int main(void)
         TEST(test_slurm_allocation),
         TEST(test_devices_of_the_machine),
         TEST(test_some_devices_only),
+        TEST(test_wsl),
+        TEST(test_mig),
         TEST(test_jobs_of_other_batch_systems),
         TEST(test_options_win_and_all_is_told),
         TEST(test_this_machine),

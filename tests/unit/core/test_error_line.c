@@ -30,6 +30,17 @@ static const struct {
     { "ERROR: no data\nwinnow: the program writes its output in blocks\n",
       "ERROR: no data" },
     { "\n ^^^^^\n---\n", "" },
+    { "[rank1]: RuntimeError: CUDA error: misaligned address\n"
+      "[rank1]: Search for `cudaErrorMisalignedAddress' in the manual\n"
+      "[rank1]: For debugging consider passing CUDA_LAUNCH_BLOCKING=1\n[rank1]:\n"
+      "[rank0]:[W101 a.cpp:1] WARNING: destroy_process_group() was not called before\n"
+      "W0101 api.py:9] Sending process 7 closing signal SIGTERM\n"
+      "E0101 api.py:8] failed (exitcode: 1) local_rank: 1 (pid: 8) of binary: python\n"
+      "ChildFailedError:\n  traceback : To enable traceback see: the manual\n===\n",
+      "RuntimeError: CUDA error: misaligned address" },
+    { "epoch 3\nE0101 api.py:8] failed (exitcode: -9) local_rank: 1 (pid: 8)\n"
+      "  traceback : Signal 9 (SIGKILL) received by PID 8\n===\n",
+      "traceback : Signal 9 (SIGKILL) received by PID 8" },
     { "", "" },
 };
 

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* gpu_list.c – runs nvidia-smi for facts that device files lack. With -L it prints:
+ *
+ *   GPU 0: NVIDIA A100 (UUID: GPU-5f8c…)
+ *     MIG 1g.5gb Device 0: (UUID: MIG-91aa…) */
+#include "agent/machine/gpu_list.h"
+
+#include <math.h>
+
+#include "base/ascii.h"
+#include "base/sys/command.h"
+#include "base/sys/fsx.h"
+
+#define TEXT_BYTES_MAX ((size_t)64 * 1024)
+#define TIMEOUT_MS     5000
+#define UUID_LABEL     "(UUID: "
+
+/* WSL2 does not add its directory to the PATH of SSH sessions and services. */
+char *gpu_list_program(const char *root)
+{
+    AUTO_FREE char *wsl = mem_printf("%s/usr/lib/wsl/lib/nvidia-smi", root);
+    return fsx_exists(wsl) ? mem_take(&wsl) : mem_strdup("nvidia-smi");
+}
+
+/* `format` may be NULL. */
+static bool
+query(const char *root, const char *option, const char *format, struct strbuf *out)
+{
+    AUTO_FREE char *program = gpu_list_program(root);
+    const char *const argv[] = { program, option, format, NULL };
+    const struct command command = { .argv = argv, .timeout_ms = TIMEOUT_MS };
+    struct err err = { 0 };
+    return command_run(&command, out, &err) == ERR_OK
+           && str_contains(strbuf_str(out), "GPU-");
+}
+
+void gpu_list_devices(const char *root, struct gpus *out)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    AUTO_STRBUF struct strbuf uuids = STRBUF_INIT(TEXT_BYTES_MAX);
+    if (!query(root, "-L", NULL, &text)) {
+        return;
+    }
+    struct str rest = strbuf_str(&text);
+    for (struct str line; str_split_next(&rest, '\n', &line) && rest.ptr != NULL;) {
+        size_t at = str_find(line, STR_LIT(UUID_LABEL)) + strlen(UUID_LABEL);
+        bool is_divided = str_starts(line, STR_LIT("GPU "))
+                          && str_starts(str_trim(rest), STR_LIT("MIG "));
+        if (at < line.len && !is_divided) {
+            struct str uuid = str_sub(line, at, line.len);
+            strbuf_add(&uuids, uuid.ptr, str_chr(uuid, ')'));
+            strbuf_addc(&uuids, ',');
+        }
+    }
+    gpus_parse_visible(strbuf_cstr(&uuids), out);
+    if (!str_contains(strbuf_str(&uuids), "MIG-")) {
+        gpus_count((uint32_t)out->len, out);
+    }
+}
+
+size_t gpu_list_first_missing(const char *root,
+                              const struct gpu_nodes *nodes,
+                              const struct gpus *gpus)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    for (size_t i = 0; i < gpus->len; i++) {
+        const char *name = gpus->names[i];
+        bool is_index = ascii_is_digit(name[0]);
+        bool exists = gpus->numbers[i] < nodes->len;
+        if (!is_index || nodes->len == 0) {
+            if (text.len == 0 && !query(root, "-L", NULL, &text)) {
+                break;
+            }
+            AUTO_FREE char *entry = is_index ? mem_printf("GPU %u:", gpus->numbers[i])
+                                             : mem_printf(UUID_LABEL "%s", name);
+            /* Newer drivers do not list the older form of MIG names, MIG-GPU-…/1/0. */
+            exists =
+                str_contains(strbuf_str(&text), entry) || strchr(name, '/') != NULL;
+        }
+        if (!exists) {
+            return i;
+        }
+    }
+    return gpus->len;
+}
+
+/* Each row is "INDEX, UUID, MIB". */
+static double used_mib(struct str rows, const char *name, bool by_bus)
+{
+    for (struct str row; str_split_next(&rows, '\n', &row);) {
+        struct str index;
+        struct str uuid;
+        double mib = 0;
+        if (str_split_next(&row, ',', &index) && str_split_next(&row, ',', &uuid)
+            && ((by_bus && str_eq_c(index, name))
+                || str_starts(str_trim(uuid), str_from(name)))
+            && num_parse_f64(str_trim(row), &mib) == ERR_OK) {
+            return mib;
+        }
+    }
+    return (double)NAN;
+}
+
+void gpu_list_loads(const struct gpus *gpus, struct gpu_load *out)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
+    bool is_known = gpus->len > 0
+                    && query("", "--query-gpu=index,uuid,memory.used",
+                             "--format=csv,noheader,nounits", &text);
+    for (size_t i = 0; i < gpus->len; i++) {
+        double mib = is_known
+                         ? used_mib(strbuf_str(&text), gpus->names[i], gpus->by_bus)
+                         : (double)NAN;
+        size_t to = i;
+        for (; to > 0 && mib < out[to - 1].used_mib; to--) {
+            out[to] = out[to - 1];
+        }
+        out[to] = (struct gpu_load){ i, mib };
+    }
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cmd_gpu_slots.c – divides this machine's GPUs among the processes of `minimize`. */
+#include "cli/io/io.h"
+
+#include "agent/machine/resources.h"
+#include "cli/io/output.h"
+
+static int cmd_gpu_slots(const struct opts *opts)
+{
+    AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    struct err err = { 0 };
+    uint64_t count = 0;
+    if (num_parse_u64(str_from(opts->args[0]), &count) != ERR_OK || count == 0) {
+        err_set(&err, ERR_USAGE, "expected a number of GPUs, not '%s'", opts->args[0]);
+        return output_fail(&err);
+    }
+    resources_print_gpu_slots(count, &out);
+    for (size_t i = 0; i < out.len; i++) {
+        if (out.ptr[i] == '\0') {
+            out.ptr[i] = ' ';
+        }
+    }
+    return output_flush(&out);
+}
+
+/* clang-format off */
+const struct verb cli_gpu_slots = {
+    .name = "gpu-slots", .fn = cmd_gpu_slots, .args = "N", .args_min = 1, .args_max = 1,
+    .summary = "Print the variables for each group of N free GPUs, for the Python module",
+};
+/* clang-format on */

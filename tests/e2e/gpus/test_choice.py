@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Commands give programs the GPUs that the user means."""
+
+import sys
+
+from lab import equal, main
+from mock_gpus import Gpus, uuid
+
+TRAIN = """import argparse, time, mock_gpus
+parser = argparse.ArgumentParser()
+parser.add_argument("--lr", type=float, default=0.1)
+args = parser.parse_args()
+%s
+print(f"val_loss={args.lr}")
+"""
+RUN = ("run", "s.yaml", "--http", "none")
+
+
+def machine(lab):
+    lab.env["WINNOW_GPU_LOCKS"] = lab.path("locks")
+    lab.write("train.py", TRAIN % "mock_gpus.allocate(1000)")
+    lab.write("s.yaml", """sweep: 1
+name: s
+command: python3 train.py --lr {lr}
+objective: {metric: val_loss}
+space: {lr: {float: [0, 1]}}
+budget: {trials: 1}
+run: {resources: {gpus: 1}}
+""")
+    return Gpus(lab)
+
+
+def a_missing_device_is_refused(lab):
+    gpus = machine(lab)
+    for name in ("4", "GPU-ffff"):
+        lab.fails(*RUN, "--gpus", name, says=[f"no GPU {name}", "--gpus 0,1,2,3"])
+    lab.winnow(*RUN, "--gpus", uuid(3))
+    equal(gpus.used(), ["3"])
+    lab.write("gpus/bin/nvidia-smi", "#!/bin/sh\nexit 9\n")
+    lab.winnow(*RUN, "--new", "--gpus", "4")
+
+
+def the_cause_is_the_cuda_error(lab):
+    machine(lab).set("broken-0")
+    lab.winnow(*RUN, "--gpus", "0", status=1)
+    said = lab.winnow("failures", "s").out
+    assert "ECC error" in said and "TORCH_USE" not in said, said
+
+
+def resume_keeps_the_restriction(lab):
+    gpus = machine(lab)
+    visible = "CUDA_VISIBLE_DEVICES"
+    del lab.env[visible]
+    lab.winnow(*RUN, env={visible: "2"})
+    for trials, env in enumerate(({}, {visible: "1"}, {}, {visible: "3", "SLURM_JOB_ID": "7"}), 2):
+        lab.winnow("edit", "s", "--set", f"budget.trials={trials}")
+        said = lab.winnow("resume", "s", "--http", "none", env=env).err
+        equal(f"{visible}=" in said, not env, said)
+    equal(gpus.used(), ["2", "2", "1", "1", "3"])
+    assert "CUDA" not in lab.json("show", "s")["place"]
+
+
+def init_observes_the_gpu(lab):
+    gpus = machine(lab)
+    for gpu, mib in enumerate((9000, 8000, 3000, 7000)):
+        gpus.occupy(gpu, mib)
+    # The program runs until nvidia-smi has been called often enough.
+    wait = ("\ndef calls(): return len(open(mock_gpus.state('calls')).readlines())\n"
+            "enough = calls() + 16\nwhile calls() < enough: time.sleep(0.1)")
+    for line, wanted in (("mock_gpus.allocate(500)", "gpus: 1"), ("unused = 'cuda'", "gpus: 0")):
+        lab.write("train.py", TRAIN % (line + wait))
+        text = lab.winnow("init", "--try", "-o", "-", "python3", "train.py").out
+        assert wanted in text, text
+    equal(gpus.used(), ["2"])
+
+
+def processes_get_a_gpu_each(lab):
+    gpus = machine(lab)
+    lab.write("tune.py", """import sys, mock_gpus, winnow
+def train(trial):
+    return mock_gpus.allocate(100)
+winnow.minimize(train, {"x": winnow.log(0.1, 1)}, trials=int(sys.argv[2]), jobs=4, processes=True,
+                run={"resources": {"gpus": float(sys.argv[1]) % 1 or int(sys.argv[1])}})
+""")
+    for busy_mib, each, used in ((0, "1", "0123"), (0, "2", "02"), (0, "0.5", "0123"),
+                                 (20000, "1", "123"), (20000, "0.5", "1123")):
+        gpus.occupy(0, busy_mib)
+        lab.write("gpus/log", "")
+        said = lab.winnow("with-python", sys.executable, "tune.py", each, str(len(used))).err
+        equal("".join(sorted(gpus.used())), used)
+        equal("instead of 4" in said, len(used) < 4, said)
+
+
+def convert_keeps_the_keys_of_nni(lab):
+    for keys, words in (
+            ("trialGpuNumber: 1\ntrainingService: {maxTrialNumberPerGpu: 6, gpuIndices: [1, 2]}",
+             ["gpus: 0.1666}", "--gpus 1,2"]),
+            ("trial: {gpuNum: 1}\nlocalConfig: {maxTrialNumPerGpu: 2, gpuIndices: '0,3'}",
+             ["gpus: 0.5}", "--gpus 0,3"]),
+            ("trialGpuNumber: 2\ntrainingService: {maxTrialNumberPerGpu: 2, useActiveGpu: True}",
+             ["gpus: 2}", "cannot share", "useActiveGpu"]),
+            ("trialGpuNumber: 0", ["gpus: 0}"])):
+        lab.write("nni.yaml", "searchSpace: {x: {_type: uniform, _value: [0, 1]}}\n"
+                              f"trialCommand: python3 train.py\n{keys}\n")
+        result = lab.winnow("convert", "nni.yaml")
+        assert all(word in result.out + result.err for word in words), result.out + result.err
+
+
+main(a_missing_device_is_refused, the_cause_is_the_cuda_error, resume_keeps_the_restriction,
+     processes_get_a_gpu_each, convert_keeps_the_keys_of_nni, init_observes_the_gpu)
