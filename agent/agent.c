@@ -136,6 +136,7 @@ static void on_upkeep(uv_timer_t *timer)
     struct agent *agent = timer->data;
     work_dir_upkeep(agent);
     gpu_claims_upkeep(&agent->gpu_claims);
+    gpu_monitor_poll(agent);
     recovery_poll(agent);
     publisher_poll(agent->publisher);
     outputs_poll(agent);
@@ -294,8 +295,9 @@ static void on_peer_up(void *ctx, uint64_t peer)
 {
     struct agent *agent = ctx;
     agent->peer = peer;
-    struct agent_event event = { .kind = AGENT_EV_PEER_UP };
-    agent_feed(agent, &event);
+    if (!agent->gpus.delays_hello) {
+        agent_feed(agent, &(struct agent_event){ .kind = AGENT_EV_PEER_UP });
+    }
 }
 
 /* Nobody takes the logs any more: they must outlive this process. */
@@ -517,10 +519,7 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
         poller_close(agent->poller, agent_part_closed, agent);
     }
     follower_close(agent->follower, agent_part_closed, agent);
-    if (agent->gpu_watch != NULL) {
-        agent->closing_parts++;
-        gpu_watch_close(agent->gpu_watch, agent_part_closed, agent);
-    }
+    gpu_monitor_close(agent);
     uv_close((uv_handle_t *)&agent->timer, on_handle_closed);
     uv_close((uv_handle_t *)&agent->upkeep, on_handle_closed);
     uv_close((uv_handle_t *)&agent->later, on_handle_closed);
@@ -579,9 +578,6 @@ static enum err_code resources_settle(struct agent *agent,
     }
     agent->slots = config->slots > 0 ? config->slots : agent->resources.cpus;
     gpu_claims_init(&agent->gpu_claims, "", &agent->resources);
-    if (agent->resources.gpus.len > 0 && agent->usage_ms > 0) {
-        agent->gpu_watch = gpu_watch_create(agent->loop, agent->usage_ms);
-    }
     if (code == ERR_OK && !config->no_bind) {
         IGNORE_ERR(cpu_claim_take(&agent->resources, &agent->cpus, &agent->unbound),
                    "then trials run on any CPU");
@@ -787,6 +783,9 @@ enum err_code agent_create(const struct agent_config *config,
     if (code != ERR_OK) {
         agent_close(agent, NULL, NULL);
         return code;
+    }
+    if (!config->expects_no_gpu_trials) {
+        gpu_monitor_start(agent);
     }
     *agent_out = agent;
     return ERR_OK;

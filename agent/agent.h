@@ -93,10 +93,11 @@ struct agent_config {
                                  is needed; NULL: $XDG_CACHE_HOME/winnow, as usual */
     uint64_t cache_bytes_max; /* 0: 20 GiB */
     int64_t usage_ms; /* between two measurements of a trial; 0: 10 s; below: none */
-    uint64_t spool_bytes_max; /* 0: 1 GiB */
-    uint64_t depot_bytes_max; /* files that wait for the coordinator; 0: 64 GiB */
-    int64_t shutdown_ms;      /* wait for acknowledgements at exit; 0: 5000 */
-    agent_notice_fn notice;   /* may be NULL */
+    bool expects_no_gpu_trials; /* so it connects without checking for busy GPUs */
+    uint64_t spool_bytes_max;   /* 0: 1 GiB */
+    uint64_t depot_bytes_max;   /* files that wait for the coordinator; 0: 64 GiB */
+    int64_t shutdown_ms;        /* wait for acknowledgements at exit; 0: 5000 */
+    agent_notice_fn notice;     /* may be NULL */
     void *notice_ctx;
     const struct trial_observer *observer; /* outlives the agent; may be NULL */
 };

@@ -68,6 +68,32 @@ struct output {
     unsigned quick;            /* … and how often in a row that was a moment ago */
 };
 
+/* Arrays and masks are by device number. */
+struct gpu_monitor {
+    struct gpu_watch *watch; /* NULL until the first sample */
+    struct gpu_sample sample;
+    struct mono started_at;     /* of the latest sample, which may be incomplete */
+    uint64_t claimed_by_others; /* at its start or end */
+    struct mono exited_at[GPUS_PER_AGENT_MAX]; /* of the latest trial */
+    double others_mib[GPUS_PER_AGENT_MAX];
+    struct gpu_load load;
+    uint64_t sent_busy;
+    bool delays_hello;
+    bool has_run_trials;
+};
+
+struct trial_gpus {
+    bool is_active;          /* from the claim to its release */
+    pid_t subreaper;         /* the ancestor of its processes; 0: not running */
+    unsigned samples;        /* in which it held memory */
+    struct mono progress_at; /* a recent time at which it reported metrics */
+    uint64_t progress_bytes; /* the size of its log then */
+    uint64_t survived_bytes; /* errors before this offset were not fatal */
+    struct mono exited_at;
+    void (*on_sampled)(struct trial *trial); /* NULL: its end is not waiting */
+    bool out_of_memory, was_busy;
+};
+
 /* An attempt whose program is or was here; until the core forgets it. */
 struct trial {
     struct agent *agent;
@@ -118,6 +144,7 @@ struct trial {
     bool gone;          /* nothing of its program runs any more */
     int gpu_claim;      /* see gpu_claims_take; -1: none */
     uint64_t gpu_mask;
+    struct trial_gpus gpus;
     struct mono started_at;
     struct mono looked_at; /* its usage, last … */
     uint64_t cpu_ms;       /* … and what it had used then */
@@ -193,7 +220,7 @@ struct agent {
     struct oom_kills oom_kills;
     int64_t usage_ms; /* between two looks at a trial; 0: none */
     struct node_usage node_usage;
-    struct gpu_watch *gpu_watch; /* NULL: no GPU is offered, or none is looked at */
+    struct gpu_monitor gpus;
 
     struct follower *follower;
     struct agent_core *core;
@@ -333,6 +360,25 @@ void trial_gpus_report(struct trial *trial);
 void trial_gpus_release(struct trial *trial);
 /* Warns once if such trials leave GPUs of the agent's job idle. */
 void trial_gpus_warn_idle(const struct trial *trial);
+/* Measures a running trial in a new sample, and warns if it is on the wrong device. */
+void trial_gpus_sampled(struct trial *trial);
+/* Call when the program reports metrics. */
+void trial_gpus_note_progress(struct trial *trial);
+/* Sets gpus.out_of_memory after a failure, and may suggest a fraction after a success.
+ */
+void trial_gpus_check_exit(struct trial *trial);
+
+/* ---- gpu_monitor.c ---- */
+
+/* Takes a sample before the first Hello. Otherwise, the first GPU trial causes one. */
+void gpu_monitor_start(struct agent *agent);
+/* Call about twice a second. */
+void gpu_monitor_poll(struct agent *agent);
+/* The sampled device of resources.gpus.names[i]; NULL: unknown. */
+const struct gpu_device *gpu_monitor_device(const struct agent *agent, size_t i);
+/* The program has exited: sets gpus.was_busy, and calls `done`, perhaps immediately. */
+void gpu_monitor_exited(struct trial *trial, void (*done)(struct trial *trial));
+void gpu_monitor_close(struct agent *agent);
 
 /* ---- trial_preload.c ---- */
 

@@ -300,6 +300,9 @@ void trial_record_points(struct trial *trial,
                          size_t len)
 {
     struct metric_points kept = { 0 };
+    if (len > 0) {
+        trial_gpus_note_progress(trial);
+    }
     vec_reserve(&kept.items, len);
     for (size_t i = 0; i < len; i++) {
         if (trial->sweep->spec->rules >= 5) {

@@ -206,7 +206,8 @@ static void on_over(void *ctx)
     }
     trial_metrics_end(trial);
     trial_inputs_check(trial);
-    artifacts_end(trial);
+    trial_gpus_check_exit(trial);
+    gpu_monitor_exited(trial, artifacts_end);
 }
 
 static void preemption_check(uv_work_t *work)
@@ -361,6 +362,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
     if (news->outcome == HELPER_OUTCOME_STARTED) {
         strbuf_fini(&trial->launch.payload);
         trial->started_at = clock_mono();
+        trial->gpus.subreaper = (pid_t)news->subreaper_pid;
         trial->looked_at = trial->started_at;
         event.kind = AGENT_EV_STARTED;
         event.as.started.pid = news->pid;

@@ -64,6 +64,9 @@ void trial_report_exit(struct trial *trial,
                    .whole_job =
                        mono_before(trial->started_at, trial->agent->whole_job_start),
                    .steps_counted = steps_were_counted(trial),
+                   .gpu_out_of_memory = trial->gpus.out_of_memory,
+                   .gpu_was_busy = trial->gpus.was_busy,
+                   .gpu_mask = trial->gpu_mask,
                    .user_cpu_ms = news->user_ms,
                    .system_cpu_ms = news->system_ms,
                    .max_rss_bytes = news->held_bytes > news->rss_bytes

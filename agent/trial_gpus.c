@@ -1,12 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* trial_gpus.c – the GPUs of an attempt. The coordinator chooses them for each agent
- * separately, so the agent substitutes others if they are in use on this machine. */
+ * separately, so the agent substitutes others if they are in use on this machine. It
+ * also checks how the attempt uses them. */
+#include <math.h>
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
 #include "base/limits.h"
+#include "base/minmax.h"
+#include "base/sys/clock.h"
+#include "core/gpu_share.h"
 #include "core/spec/pool_spec.h"
 #include "core/spec/sweep_spec.h"
+
+/* Enough for the tracebacks of a launcher and its other ranks after an error. */
+#define ERROR_TAIL_BYTES ((uint64_t)128 * 1024)
+/* A program that reports metrics for this long after an error has survived it. */
+#define SURVIVED_MS 10000
+/* Evidence for suggesting a fraction. A single sample may show only the start-up. */
+#define MEASURED_TRIALS_MIN 3u
+#define SAMPLES_MIN         2u
+/* Samples miss peaks, and later trials may be larger. */
+#define MEMORY_MARGIN 1.5
+#define SHARERS_MAX   4u
+/* Sharing does not speed up a device with this utilization. */
+#define SATURATED_PERCENT 90
 
 /* A trial that the coordinator has put on the same device, and that has claimed it or a
  * substitute; NULL: none. */
@@ -31,6 +49,7 @@ enum err_code trial_gpus_claim(struct trial *trial, struct err *err)
     if (trial->gpu_mask == 0) {
         return ERR_OK;
     }
+    trial->gpus.is_active = true;
     struct err why = { 0 };
     const struct trial *sharer = find_sharer(trial);
     trial->gpu_mask = sharer != NULL ? sharer->gpu_mask : trial->gpu_mask;
@@ -73,6 +92,7 @@ void trial_gpus_release(struct trial *trial)
         close(trial->gpu_claim);
     }
     trial->gpu_claim = -1;
+    trial->gpus.is_active = false;
 }
 
 void trial_gpus_warn_idle(const struct trial *trial)
@@ -89,5 +109,118 @@ void trial_gpus_warn_idle(const struct trial *trial)
         AUTO_FREE char *text = mem_printf("this job has GPUs, but %s", why);
         agent->idle_gpus_told = true;
         agent_tell(agent, AGENT_NOTICE_TRIALS, text);
+    }
+}
+
+/* `assigned` has a bit for each of the sample's devices. */
+static void warn_of_unassigned(struct trial *trial, uint64_t assigned)
+{
+    const struct gpu_sample *sample = &trial->agent->gpus.sample;
+    for (size_t i = 0; i < sample->len; i++) {
+        if ((assigned >> i & 1) == 0
+            && gpu_trial_mib(sample, &sample->devices[i], trial->serial) > 0) {
+            AUTO_FREE char *text =
+                mem_printf("trial %u used GPU %s, which was not assigned to it; the "
+                           "program probably sets " GPUS_BY_CUDA
+                           " itself: remove that, and use the device \"cuda\"",
+                           trial->key.trial, sample->devices[i].index);
+            trial->sweep->gpus.uses_unassigned = true;
+            trial->sweep->gpus.needs_no_advice = true;
+            trial_set_tag(trial, TAG_GPUS_UNASSIGNED, text);
+            return;
+        }
+    }
+}
+
+void trial_gpus_sampled(struct trial *trial)
+{
+    const struct agent *agent = trial->agent;
+    struct sweep_gpu_use *use = &trial->sweep->gpus;
+    uint64_t assigned = 0;
+    for (size_t i = 0; i < agent->resources.gpus.len; i++) {
+        uint32_t number = agent->resources.gpus.numbers[i];
+        if ((trial->gpu_mask >> number & 1) == 0) {
+            continue;
+        }
+        const struct gpu_device *device = gpu_monitor_device(agent, i);
+        if (device == NULL) {
+            return;
+        }
+        assigned |= (uint64_t)1 << (device - agent->gpus.sample.devices);
+        double part =
+            (device->used_mib - agent->gpus.others_mib[number]) / device->total_mib;
+        if (part > 0) {
+            trial->gpus.samples++;
+            use->peak = max_f64(use->peak, part);
+            use->needs_no_advice |= device->busy_percent >= SATURATED_PERCENT;
+        }
+    }
+    if (!use->uses_unassigned) {
+        warn_of_unassigned(trial, assigned);
+    }
+}
+
+/* Trials of the sweep that could run here concurrently if there were enough GPUs. */
+static uint64_t concurrency_limit(const struct agent *agent,
+                                  const struct sweep_spec *spec)
+{
+    const struct resources *need = &spec->run.resources;
+    uint64_t n = need->nodes > 1 ? 1 : agent->slots;
+    n = spec->run.parallel > 0 ? min_u64(n, spec->run.parallel) : n;
+    n = need->cpus > 0 ? min_u64(n, agent->resources.cpus / need->cpus) : n;
+    return need->memory_bytes > 0
+               ? min_u64(n, agent->resources.memory_bytes / need->memory_bytes)
+               : n;
+}
+
+static void suggest_fraction(struct trial *trial)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    struct sweep_gpu_use *use = &trial->sweep->gpus;
+    size_t devices = trial->agent->resources.gpus.len;
+    if (use->needs_no_advice || spec->run.resources.gpus != 1
+        || spec->run.resources.gpu_share > 0 || use->measured < MEASURED_TRIALS_MIN
+        || use->measured <= devices) {
+        return;
+    }
+    unsigned sharers = (unsigned)min_f64(1 / (use->peak * MEMORY_MARGIN), SHARERS_MAX);
+    if (sharers > 1 && concurrency_limit(trial->agent, spec) > devices) {
+        unsigned percent = 100 / sharers;
+        AUTO_FREE char *text =
+            mem_printf("the first trials used at most %.0f%% of their GPU's memory; to "
+                       "run up to %u on each GPU, set run.resources.gpus to %g",
+                       ceil(100 * use->peak), sharers, percent / 100.0);
+        use->needs_no_advice = true;
+        trial_set_tag(trial, TAG_GPUS_FRACTION, text);
+    }
+}
+
+void trial_gpus_note_progress(struct trial *trial)
+{
+    struct trial_gpus *gpus = &trial->gpus;
+    if (gpus->is_active
+        && mono_diff_ms(clock_mono(), gpus->progress_at) > SURVIVED_MS) {
+        gpus->survived_bytes = gpus->progress_bytes;
+        gpus->progress_bytes = trial->log.size;
+        gpus->progress_at = clock_mono();
+    }
+}
+
+void trial_gpus_check_exit(struct trial *trial)
+{
+    if (trial->gpu_mask == 0 || trial->stopping) {
+        return;
+    }
+    if (trial->end.exit_code != 0 || !trial->has_objective) {
+        size_t len =
+            min_u64(trial->log.size - trial->gpus.survived_bytes, ERROR_TAIL_BYTES);
+        AUTO_FREE char *tail = mem_alloc(len + 1);
+        ssize_t got = trial_log_read(&trial->log, trial->log.size - len, tail, len);
+        trial->gpus.out_of_memory =
+            got > 0 && gpu_error_is_out_of_memory(str_from_n(tail, (size_t)got));
+        trial->sweep->gpus.needs_no_advice |= trial->gpus.out_of_memory;
+    } else if (trial->gpus.samples >= SAMPLES_MIN) {
+        trial->sweep->gpus.measured++;
+        suggest_fraction(trial);
     }
 }

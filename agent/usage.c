@@ -69,19 +69,21 @@ static void add_gpus(struct points *points, const struct trial *trial)
     struct agent *agent = trial->agent;
     const struct gpus *gpus = &agent->resources.gpus;
     unsigned own = 0;
-    for (size_t i = 0; i < gpus->len && agent->gpu_watch != NULL; i++) {
-        struct gpu_usage usage;
+    for (size_t i = 0; i < gpus->len; i++) {
         if ((trial->gpu_mask >> gpus->numbers[i] & 1) == 0) {
             continue;
         }
-        if (gpu_watch_get(agent->gpu_watch, gpus->names[i], &usage)) {
-            add(points, usage.busy_percent,
+        const struct gpu_device *device =
+            gpu_sample_find(&agent->gpus.sample, gpus->names[i]);
+        if (device != NULL) {
+            add(points, device->busy_percent,
                 SYSTEM_METRICS "gpu_%u_utilization_percentage", own);
-            add(points, usage.memory_mib * 1024 * 1024 / MB,
+            add(points, device->used_mib * 1024 * 1024 / MB,
                 SYSTEM_METRICS "gpu_%u_memory_usage_megabytes", own);
-            add(points, 100 * usage.memory_mib / usage.memory_all_mib,
+            add(points, 100 * device->used_mib / device->total_mib,
                 SYSTEM_METRICS "gpu_%u_memory_usage_percentage", own);
-            add(points, usage.power_w, SYSTEM_METRICS "gpu_%u_power_usage_watts", own);
+            add(points, device->power_w, SYSTEM_METRICS "gpu_%u_power_usage_watts",
+                own);
         }
         own++;
     }

@@ -114,6 +114,7 @@ enum err_code command_workers_open(struct command_workers *self,
     base.on_status = on_status;
     base.is_shared = base.is_shared || config->workers.keeps_pool;
     base.is_unattended = base.attachment.is_detached || base.keeps_pool;
+    base.expects_no_gpu_trials = spec != NULL && spec->run.resources.gpus == 0;
     base.before_output = before_output;
     base.on_closed = on_closed;
     base.ctx = self;

@@ -12,6 +12,10 @@
 /* Four decimals, as in Ray and HyperQueue. */
 #define GPU_PARTS 10000u
 
+/* Warnings in tags of a trial: it ran on another's device; a fraction would fit. */
+#define TAG_GPUS_UNASSIGNED "winnow.gpus.unassigned"
+#define TAG_GPUS_FRACTION   "winnow.gpus.fraction"
+
 /* What a trial takes of each of its devices. */
 static inline uint32_t gpu_parts(uint32_t share)
 {

@@ -229,8 +229,9 @@ static void heartbeat_consider(struct agent_core *core)
     }
 }
 
-/* Said before anything that was begun is given back, so that it is not given again. */
-static void leaving_say(struct agent_core *core)
+/* Reports a shutdown or a busy GPU before the attempts that end because of it, so that
+ * they are not assigned there again. */
+static void heartbeat_now(struct agent_core *core)
 {
     if (core->session == SESSION_READY && core->shutdown != SHUTDOWN_DONE) {
         heartbeat_say(core);
@@ -271,7 +272,7 @@ static void on_welcome(struct agent_core *core, const struct msg_welcome *ev)
         home_change(core, home_id);
     }
     if (core->shutdown != SHUTDOWN_NOT) {
-        leaving_say(core);
+        heartbeat_now(core);
     }
     attempts_each(core, attempt_resume);
     core_effect(core, AGENT_FX_READY)->as.text = mem_strdup(home_id);
@@ -309,7 +310,7 @@ static void shutdown_stop(struct agent_core *core, bool now)
 static void on_shutdown(struct agent_core *core, bool now)
 {
     shutdown_begin(core, now);
-    leaving_say(core);
+    heartbeat_now(core);
     shutdown_stop(core, now);
     blobs_retry(core);
 }
@@ -546,6 +547,9 @@ static void step_dispatch(struct agent_core *core, const struct agent_event *eve
         return;
     case AGENT_EV_PEER_DOWN:
         on_peer_down(core);
+        return;
+    case AGENT_EV_GPU_LOAD:
+        heartbeat_now(core);
         return;
     case AGENT_EV_HELLO_WANTED:
     case AGENT_EV_WELCOME:

@@ -6,11 +6,10 @@
  * may be gone later. */
 #include "agent/follow/internal.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/map.h"
-#include "base/sys/fsx.h"
+#include "base/sys/process.h"
 
 /* Programs that are known after their end, and files whose writer is. */
 #define PROGRAMS_MAX 256u
@@ -74,27 +73,6 @@ static pid_t process_of(const char *path)
     return numbers[1] > 1 && numbers[1] <= INT32_MAX ? (pid_t)numbers[1] : 0;
 }
 
-/* 0: it is gone. */
-static pid_t parent_of(pid_t pid)
-{
-    AUTO_FREE char *path = mem_printf("/proc/%d/stat", (int)pid);
-    char stat[512];
-    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
-    ssize_t n = fd >= 0 ? read(fd, stat, sizeof stat - 1) : 0;
-    stat[n > 0 ? n : 0] = '\0';
-    const char *name_end = strrchr(stat, ')'); /* "PID (NAME) STATE PARENT" */
-    int parent = 0;
-    if (name_end == NULL || strlen(name_end) < 5) {
-        return 0;
-    }
-    int64_t number = 0;
-    struct str rest = str_from(name_end + 4);
-    if (num_parse_i64(str_sub(rest, 0, str_chr(rest, ' ')), &number) == ERR_OK) {
-        parent = (int)number;
-    }
-    return (pid_t)parent;
-}
-
 /* The newest program with this process, or this session; 0: none. */
 static uint64_t
 program_of(const struct event_writers *writers, pid_t pid, pid_t session)
@@ -114,7 +92,7 @@ uint64_t event_writers_find(struct event_writers *writers, const char *path)
     pid_t pid = number == 0 ? process_of(path) : 0;
     for (int i = 0; i < PARENTS_MAX && pid > 1 && number == 0; i++) {
         number = program_of(writers, pid, getsid(pid));
-        pid = parent_of(pid);
+        pid = process_parent(pid);
     }
     if (number != 0 && !map_str_has(&writers->files, str_from(path))) {
         size_t pos = 0;

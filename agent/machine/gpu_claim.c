@@ -179,7 +179,11 @@ enum err_code gpu_claims_take(struct gpu_claims *claims,
     uint64_t turn = lock_devices(claims, claims->queue_fd, UINT64_MAX, 1, &contested);
     uint64_t taken = lock_devices(claims, fd, turn & *mask, 0, &missing);
     if (shared_fd < 0) {
-        taken |= lock_devices(claims, fd, turn & ~*mask, 0, &missing);
+        taken |= lock_devices(claims, fd, turn & ~*mask & ~claims->busy, 0, &missing);
+    }
+    /* A trial that was assigned free devices waits for those, and takes no busy one. */
+    if (shared_fd < 0 && (*mask & claims->busy) != 0) {
+        taken |= lock_devices(claims, fd, turn & ~*mask & claims->busy, 0, &missing);
     }
     claims->tried_at = clock_mono();
     if (missing == 0 || contested > 0) {
@@ -192,4 +196,20 @@ enum err_code gpu_claims_take(struct gpu_claims *claims,
     *mask = taken;
     *fd_out = fsx_fd_take(&fd);
     return ERR_OK;
+}
+
+uint64_t gpu_claims_held(const struct gpu_claims *claims)
+{
+    AUTO_FD int fd = claim_file_open(environ_or(GPU_CLAIM_ENV, GPU_CLAIM_FILE));
+    uint64_t held = 0;
+    for (size_t i = 0; i < claims->gpus->len; i++) {
+        struct flock lock = { .l_type = F_WRLCK,
+                              .l_whence = SEEK_SET,
+                              .l_start = claims->bytes[i].start,
+                              .l_len = claims->bytes[i].len };
+        if (fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) {
+            held |= (uint64_t)1 << claims->gpus->numbers[i];
+        }
+    }
+    return held;
 }

@@ -7,6 +7,7 @@
 
 #include <math.h>
 
+#include "agent/machine/gpu_watch.h"
 #include "base/ascii.h"
 #include "base/sys/command.h"
 #include "base/sys/fsx.h"
@@ -84,37 +85,33 @@ size_t gpu_list_first_missing(const char *root,
     return gpus->len;
 }
 
-/* Each row is "INDEX, UUID, MIB". */
-static double used_mib(struct str rows, const char *name, bool by_bus)
+static bool is_emptier(const struct gpu_candidate *a, const struct gpu_candidate *b)
 {
-    for (struct str row; str_split_next(&rows, '\n', &row);) {
-        struct str index;
-        struct str uuid;
-        double mib = 0;
-        if (str_split_next(&row, ',', &index) && str_split_next(&row, ',', &uuid)
-            && ((by_bus && str_eq_c(index, name))
-                || str_starts(str_trim(uuid), str_from(name)))
-            && num_parse_f64(str_trim(row), &mib) == ERR_OK) {
-            return mib;
-        }
+    if (a->is_busy != b->is_busy) {
+        return b->is_busy;
     }
-    return (double)NAN;
+    return isnan(b->used_mib) ? !isnan(a->used_mib) : a->used_mib < b->used_mib;
 }
 
-void gpu_list_loads(const struct gpus *gpus, struct gpu_load *out)
+void gpu_list_loads(const struct gpus *gpus, struct gpu_candidate *out)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(TEXT_BYTES_MAX);
-    bool is_known = gpus->len > 0
-                    && query("", "--query-gpu=index,uuid,memory.used",
-                             "--format=csv,noheader,nounits", &text);
+    struct gpu_sample sample = { .len = 0 };
+    /* A broken device makes it fail, but the rows of the others are valid. */
+    query("", "--query-gpu=" GPU_DEVICE_FIELDS, "--format=csv,noheader,nounits", &text);
+    gpu_sample_parse(&sample, strbuf_str(&text));
     for (size_t i = 0; i < gpus->len; i++) {
-        double mib = is_known
-                         ? used_mib(strbuf_str(&text), gpus->names[i], gpus->by_bus)
-                         : (double)NAN;
+        const struct gpu_device *device = gpu_sample_find(&sample, gpus->names[i]);
+        struct gpu_candidate load = { .at = i, .used_mib = (double)NAN };
+        if (device != NULL && (gpus->by_bus || !ascii_is_digit(gpus->names[i][0]))) {
+            load.used_mib = device->used_mib;
+            load.is_busy = gpu_is_busy(device, device->used_mib);
+        }
         size_t to = i;
-        for (; to > 0 && mib < out[to - 1].used_mib; to--) {
+        for (; to > 0 && is_emptier(&load, &out[to - 1]); to--) {
             out[to] = out[to - 1];
         }
-        out[to] = (struct gpu_load){ i, mib };
+        out[to] = load;
     }
+    vec_fini(&sample.processes);
 }

@@ -19,11 +19,12 @@ size_t gpu_list_first_missing(const char *root,
                               const struct gpu_nodes *nodes,
                               const struct gpus *gpus);
 
-struct gpu_load {
+struct gpu_candidate {
     size_t at;       /* position in struct gpus */
     double used_mib; /* NaN: unknown */
+    bool is_busy;
 };
 /* Fills in gpus->len loads, the emptiest first. */
-void gpu_list_loads(const struct gpus *gpus, struct gpu_load *out);
+void gpu_list_loads(const struct gpus *gpus, struct gpu_candidate *out);
 
 #endif

@@ -22,8 +22,9 @@ struct gpu_bytes {
 struct gpu_claims {
     const struct gpus *gpus;
     struct gpu_bytes bytes[GPUS_PER_AGENT_MAX]; /* of gpus->names[i] */
-    bool is_next; /* it waits, and no other agent may pass it … */
-    int queue_fd; /* … while this is open */
+    uint64_t busy; /* devices that other programs use; set by the agent */
+    bool is_next;  /* it waits, and no other agent may pass it … */
+    int queue_fd;  /* … while this is open */
     struct mono tried_at;
 };
 
@@ -42,6 +43,9 @@ enum err_code gpu_claims_take(struct gpu_claims *claims,
                               int shared_fd,
                               int *fd_out,
                               struct err *err) MUST_USE;
+
+/* The devices that any agent has claimed, including this one. */
+uint64_t gpu_claims_held(const struct gpu_claims *claims);
 
 /* Leaves the queue if no trial waits any more. */
 void gpu_claims_upkeep(struct gpu_claims *claims);

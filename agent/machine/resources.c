@@ -27,8 +27,6 @@
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 #define HOST_SIZE      256
-/* More than a desktop takes. */
-#define GPU_BUSY_MIB 1024
 
 extern char **environ;
 
@@ -372,12 +370,12 @@ enum err_code resources_check_gpus(const char *list, struct err *err)
 void resources_print_gpu_slots(size_t count, struct strbuf *out)
 {
     struct resources_found found;
-    struct gpu_load loads[GPUS_PER_AGENT_MAX];
+    struct gpu_candidate loads[GPUS_PER_AGENT_MAX];
     uint64_t mask = 0;
     resources_find(&(struct resources_system){ .root = NULL }, &found);
     gpu_list_loads(&found.gpus, loads);
     for (size_t i = 0; i < found.gpus.len; i++) {
-        if (i >= count && found.job_id == NULL && loads[i].used_mib > GPU_BUSY_MIB) {
+        if (i >= count && found.job_id == NULL && loads[i].is_busy) {
             break;
         }
         mask |= (uint64_t)1 << found.gpus.numbers[loads[i].at];

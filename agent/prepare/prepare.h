@@ -318,6 +318,12 @@ struct sweep_file {
     bool suggest_warned;     /* the user has seen a warning of `winnow suggest` */
     unsigned wandb_warnings; /* bits of those shown, see agent/trial_wandb.c */
     uint64_t private_inputs; /* bit i % 64: attempts get a copy of input i */
+    struct sweep_gpu_use {   /* see agent/trial_gpus.c */
+        double peak;       /* the largest part of a device's memory that a trial held */
+        unsigned measured; /* finished trials with enough samples */
+        bool needs_no_advice; /* a fraction was suggested, or would not help */
+        bool uses_unassigned;
+    } gpus;
     struct series_history series;
     struct secret_mask secrets;
 };

@@ -353,6 +353,7 @@ static struct helper_news news_read(const union control_message *message, ssize_
     } else if (head_is(head, got, HELPER_STARTED, sizeof message->started)) {
         news.outcome = HELPER_OUTCOME_STARTED;
         news.pid = (uint32_t)message->started.pid;
+        news.subreaper_pid = (uint32_t)message->started.subreaper_pid;
     } else if (head_is(head, got, HELPER_EXEC_FAILED, sizeof message->exec_failed)) {
         news.outcome = HELPER_OUTCOME_EXEC_FAILED;
         news.stage = message->exec_failed.stage;

@@ -28,19 +28,20 @@ enum helper_outcome {
 
 struct helper_news {
     enum helper_outcome outcome;
-    uint32_t pid;        /* STARTED */
-    uint32_t stage;      /* EXEC_FAILED: enum helper_stage */
-    int error;           /* EXEC_FAILED: errno */
-    bool term_sent;      /* ENDED: TERM went to it while it ran */
-    bool kill_sent;      /* ENDED */
-    bool signalled;      /* ENDED: somebody signalled it and its watcher */
-    bool too_much;       /* ENDED: killed because it held more than memory_bytes */
-    int32_t exit_code;   /* ENDED: -1 when a signal ended it */
-    uint32_t signal;     /* ENDED */
-    uint64_t wall_ms;    /* ENDED: how long the program ran */
-    uint64_t user_ms;    /* ENDED, USAGE: CPU time of the whole tree */
-    uint64_t system_ms;  /* ENDED, USAGE */
-    uint64_t rss_bytes;  /* ENDED: of its largest process */
+    uint32_t pid;           /* STARTED */
+    uint32_t subreaper_pid; /* STARTED */
+    uint32_t stage;         /* EXEC_FAILED: enum helper_stage */
+    int error;              /* EXEC_FAILED: errno */
+    bool term_sent;         /* ENDED: TERM went to it while it ran */
+    bool kill_sent;         /* ENDED */
+    bool signalled;         /* ENDED: somebody signalled it and its watcher */
+    bool too_much;          /* ENDED: killed because it held more than memory_bytes */
+    int32_t exit_code;      /* ENDED: -1 when a signal ended it */
+    uint32_t signal;        /* ENDED */
+    uint64_t wall_ms;       /* ENDED: how long the program ran */
+    uint64_t user_ms;       /* ENDED, USAGE: CPU time of the whole tree */
+    uint64_t system_ms;     /* ENDED, USAGE */
+    uint64_t rss_bytes;     /* ENDED: of its largest process */
     uint64_t held_bytes; /* USAGE: of memory, now; ENDED: most that was found, or 0 */
     uint64_t read_bytes; /* ENDED: from file systems */
     uint64_t written_bytes; /* ENDED */

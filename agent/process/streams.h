@@ -81,4 +81,9 @@ struct str secret_stream_add(struct secret_stream *stream,
                              bool is_last);
 void secret_stream_fini(struct secret_stream *stream);
 
+/* ---- gpu_error.c ---- */
+
+/* Whether the end of a failed program's output shows that it ran out of GPU memory. */
+bool gpu_error_is_out_of_memory(struct str output);
+
 #endif

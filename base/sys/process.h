@@ -11,6 +11,9 @@
  * process, or it has exited. */
 bool process_start_time(pid_t pid, uint64_t *ticks_out);
 
+/* 0: there is no such process. */
+pid_t process_parent(pid_t pid);
+
 /* "process 812 on node7", for messages; owned. */
 char *process_describe_self(void);
 

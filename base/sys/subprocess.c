@@ -215,6 +215,12 @@ void subprocess_kill(struct subprocess *self, int signal)
     }
 }
 
+void subprocess_abandon(struct subprocess *self)
+{
+    subprocess_kill(self, SIGKILL);
+    close_handles(self);
+}
+
 static void on_timeout(uv_timer_t *timer)
 {
     struct subprocess *self = timer->data;

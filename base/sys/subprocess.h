@@ -61,5 +61,8 @@ void subprocess_poll(struct subprocess *self);
 int subprocess_pid(const struct subprocess *self);
 /* Does nothing once the program has exited. */
 void subprocess_kill(struct subprocess *self, int signal);
+/* Kills it, and ends without waiting: a program that is stuck in a driver never exits.
+ */
+void subprocess_abandon(struct subprocess *self);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
+#include "core/gpu_share.h"
 #include "core/tracking/tracking.h"
 #include "core/work_files.h"
 
@@ -46,7 +47,8 @@ static const char *const added_tags[] = {
     "tags.winnow.project.changed_at", "tags." TAG_FILES_REPEATED,
     "tags." TAG_FILES_REUSABLE,       "tags." TAG_FILES_STAGED,
     "tags." TAG_FILES_TRIMMED,        "tags." TAG_FILES_REPLACED,
-    "tags." TAG_FILES_LINKED
+    "tags." TAG_FILES_LINKED,         "tags." TAG_GPUS_UNASSIGNED,
+    "tags." TAG_GPUS_FRACTION
 };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs

@@ -65,7 +65,7 @@ static enum err_code give_gpu(const struct gpus *gpus,
                               struct try_options *options,
                               struct err *err)
 {
-    struct gpu_load loads[GPUS_PER_AGENT_MAX];
+    struct gpu_candidate loads[GPUS_PER_AGENT_MAX];
     if (gpus->len == 0) {
         return ERR_OK;
     }

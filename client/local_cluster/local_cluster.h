@@ -71,11 +71,12 @@ struct local_workers_config {
     uint64_t cache_bytes_max;              /* 0: the default */
     const char *packaged_sweep;            /* see struct agent_config */
     const struct trial_observer *observer; /* may be NULL */
-    const char *pool;       /* added to those of the sweep files; may be NULL */
-    bool keeps_pool;        /* no job is ever cancelled */
-    bool uses_shared_pools; /* those of `winnow coordinator`, which outlive it */
-    bool is_shared;         /* see struct ev_hold, also for … */
-    bool is_unattended;     /* … this */
+    const char *pool;           /* added to those of the sweep files; may be NULL */
+    bool expects_no_gpu_trials; /* see struct agent_config */
+    bool keeps_pool;            /* no job is ever cancelled */
+    bool uses_shared_pools;     /* those of `winnow coordinator`, which outlive it */
+    bool is_shared;             /* see struct ev_hold, also for … */
+    bool is_unattended;         /* … this */
     void (*before_output)(void *ctx);
     void (*on_status)(void *ctx); /* several times a second */
     void (*on_closed)(void *ctx); /* the loop ends with the owner's handles */

@@ -6,6 +6,7 @@
 
 #include "analysis/checks/checks.h"
 #include "base/yaml.h"
+#include "core/gpu_share.h"
 #include "core/logged_param.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_keys.h"
@@ -248,6 +249,8 @@ static void check_trial(struct sample *sample,
     AUTO_FREE char *logged = warn_of_logged(sample, trial, run);
     put_first(warnings, "logged", logged);
     put_first(warnings, "series", json_str(tags, "winnow.metric_note"));
+    put_first(warnings, "unassigned_gpu", json_str(tags, TAG_GPUS_UNASSIGNED));
+    put_first(warnings, "gpu_fraction", json_str(tags, TAG_GPUS_FRACTION));
     check_experiment(tags, warnings);
     if (strcmp(json_text(trial, "state"), "finished") == 0) {
         json_put_i64(run, "number", json_int(trial, "number"));

@@ -61,12 +61,11 @@ def cheapest_trial(lab):
 
 
 SMI = """#!/bin/sh
-echo $$ >{folder}/smi.pid
-while :; do
+echo $$ >>{folder}/smi.pid
+case $1 in --query-gpu=*)
     echo "0, GPU-aaaa, 10, 100, 1000, 50"
     echo "1, GPU-bbbb, 90, 500, 1000, [N/A]"
-    sleep 0.05
-done
+esac
 """
 
 
@@ -92,10 +91,9 @@ def while_it_runs(lab):
     equal(found["system/gpu_0_memory_usage_percentage"]["value"], 50)
     assert found["system/cpu_percent"]["max"] > 0
     assert "system/gpu_0_power_usage_watts" not in found
-    pid = int(lab.read("smi.pid"))
     lab.write("enough", "")
     equal(run.wait(), 0)
-    wait_for("the tool to end", lambda: not process_alive(pid))
+    wait_for("the tool to end", lambda: not any(map(process_alive, lab.lines("smi.pid"))))
 
 
 def wrong_options(lab):

@@ -57,6 +57,27 @@ static void test_agents_take_turns(void **state)
     close(fd);
 }
 
+static void test_substitutes_are_not_busy(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    struct offer a;
+    struct offer b;
+    AUTO_FD int first = -1;
+    AUTO_FD int second = -1;
+    AUTO_FD int third = -1;
+    tmpdir_init(&dir);
+    offer_init(&a, dir.path, "0,1,2");
+    offer_init(&b, dir.path, "0,1,2");
+    b.claims.busy = 2;
+    assert_int_equal(take(&a, 1, &first), 1);
+    assert_int_equal(take(&b, 1, &second), 4);
+    assert_int_equal(gpu_claims_held(&b.claims), 5);
+    assert_int_equal(take(&b, 4, &third), 0);
+    b.claims.busy = 7;
+    assert_int_equal(take(&b, 4, &third), 2);
+}
+
 static void test_a_shared_claim_yields_to_a_waiting_agent(void **state)
 {
     UNUSED(state);
@@ -128,6 +149,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_agents_take_turns),
+        TEST(test_substitutes_are_not_busy),
         TEST(test_a_shared_claim_yields_to_a_waiting_agent),
         TEST(test_uuid_and_index_are_one_device),
         TEST(test_abbreviations_without_a_driver),

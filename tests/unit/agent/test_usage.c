@@ -2,6 +2,7 @@
 /* test_usage.c – what others say about the machine and its GPUs. */
 #include "agent/machine/gpu_watch.h"
 #include "agent/machine/node_usage.h"
+#include "agent/process/streams.h"
 #include "tests/lib/test.h"
 
 #include <math.h>
@@ -25,18 +26,19 @@ static void test_ticks_of_all_cpus(void **state)
 static void test_lines_of_nvidia_smi(void **state)
 {
     UNUSED(state);
-    struct gpu_line line;
-    assert_true(gpu_line_parse(
-        STR_LIT("1, GPU-5f8c2d4e-1234, 87, 10240, 40960, 250.12\r"), &line));
-    assert_true(str_eq_c(line.index, "1"));
-    assert_true(str_eq_c(line.uuid, "GPU-5f8c2d4e-1234"));
-    assert_near(line.usage.busy_percent, 87, 0);
-    assert_near(line.usage.memory_all_mib, 40960, 0);
-    assert_near(line.usage.power_w, 250.12, 0);
-    assert_true(
-        gpu_line_parse(STR_LIT("0, GPU-a, [Not Supported], 12, 100, [N/A]"), &line));
-    assert_true(isnan(line.usage.busy_percent));
-    assert_near(line.usage.memory_mib, 12, 0);
+    struct gpu_sample sample = { 0 };
+    const struct gpu_device *device = &sample.devices[0];
+    gpu_sample_parse(&sample,
+                     STR_LIT("1, GPU-5f8c2d4e-1234, 87, 10240, 40960, 250.12\r"));
+    assert_string_equal(device->index, "1");
+    assert_string_equal(device->uuid, "GPU-5f8c2d4e-1234");
+    assert_ptr_equal(gpu_sample_find(&sample, "GPU-5f8c"), device);
+    assert_near(device->busy_percent, 87, 0);
+    assert_near(device->total_mib, 40960, 0);
+    assert_near(device->power_w, 250.12, 0);
+    gpu_sample_parse(&sample, STR_LIT("0, GPU-a, [Not Supported], 12, 100, [N/A]"));
+    assert_true(isnan(device->busy_percent));
+    assert_near(device->used_mib, 12, 0);
     static const char *const bad[] = {
         "",
         "No devices were found",
@@ -45,7 +47,84 @@ static void test_lines_of_nvidia_smi(void **state)
         ", GPU-a, 1, 2, 3, 4",
     };
     for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
-        assert_false(gpu_line_parse(str_from(bad[i]), &line));
+        gpu_sample_parse(&sample, str_from(bad[i]));
+        assert_int_equal(sample.len, 0);
+    }
+}
+
+static void test_memory_of_other_programs(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *used, *processes; /* process 7 is our trial */
+        double previous, ours, others;
+        enum gpu_trials trials;
+        bool busy;
+    } rows[] = {
+        /* A desktop, a listed colleague, a hidden one, and no data. */
+        { "600", "", 0, 0, 600, GPU_TRIALS_NONE, false },
+        { "9000", "GPU-a, 9, 8900", 0, 0, 9000, GPU_TRIALS_NONE, true },
+        { "9000", "", 0, 0, 9000, GPU_TRIALS_NONE, true },
+        { "[N/A]", "", 9000, 0, 0, GPU_TRIALS_NONE, false },
+        /* A colleague joins our trial, is hidden, and leaves. */
+        { "9000", "GPU-a, 7, 4000\nGPU-a, 9, 5000", 0, 4000, 5000, GPU_TRIALS_LISTED,
+          true },
+        { "9000", "GPU-a, 7, 4000", 5000, 4000, 5000, GPU_TRIALS_LISTED, true },
+        { "4000", "GPU-a, 7, 4000\nGPU-b, 9, 5000", 5000, 4000, 0, GPU_TRIALS_LISTED,
+          false },
+        /* Our trial freed memory between the queries. */
+        { "9000", "GPU-a, 7, 500", 0, 500, 0, GPU_TRIALS_LISTED, false },
+        /* It has the host's process id, no size, or no row. */
+        { "9000", "GPU-a, 4711, 8700", 300, 0, 300, GPU_TRIALS_UNLISTED, false },
+        { "9000", "GPU-a, 7, [N/A]", 300, 0, 300, GPU_TRIALS_UNLISTED, false },
+        { "9000", "", 5000, 0, 5000, GPU_TRIALS_UNLISTED, true },
+    };
+    struct gpu_sample sample = { 0 };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        AUTO_FREE char *text =
+            mem_printf("0, GPU-a, 0, %s, 24000, 70\n1, GPU-b, 0, 0, 24000, 70\n%s",
+                       rows[i].used, rows[i].processes);
+        gpu_sample_parse(&sample, str_from(text));
+        for (size_t k = 0; k < sample.processes.len; k++) {
+            sample.processes.ptr[k].trial = sample.processes.ptr[k].pid == 7;
+        }
+        double others =
+            gpu_others_mib(&sample, sample.devices, rows[i].trials, rows[i].previous);
+        assert_near(others, rows[i].others, 0);
+        assert_near(gpu_trial_mib(&sample, sample.devices, 1), rows[i].ours, 0);
+        assert_int_equal(gpu_is_busy(sample.devices, others), rows[i].busy);
+    }
+    vec_fini(&sample.processes);
+}
+
+#define TRACEBACK "Traceback (most recent call last):\n  File \"train.py\", line 1\n"
+#define TORCH_ERROR                                                                    \
+    "torch.OutOfMemoryError: CUDA out of memory. Tried to allocate 2 GiB\n"
+
+static void test_out_of_memory_errors(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        bool expected;
+        const char *output;
+    } rows[] = {
+        { true, TRACEBACK TORCH_ERROR },
+        { true, "torch.OutOfMemoryError: HIP out of memory." },
+        { true, "RuntimeError: CUDA error: CUBLAS_STATUS_ALLOC_FAILED when calling" },
+        { true, "OOM when allocating tensor with shape[9] by allocator GPU_0_bfc\n" },
+        { true, "RESOURCE_EXHAUSTED: Out of memory while trying to allocate 9 bytes." },
+        { true, "[rank1]: " TORCH_ERROR TRACEBACK "errors.ChildFailedError:\n====\n" },
+        { true, TORCH_ERROR "During handling of the above exception\n" TRACEBACK },
+        { false, "" },
+        { false, "OOM when allocating tensor with shape[9] by allocator cpu\n" },
+        { false, "RuntimeError: CUDA error: uncorrectable ECC error encountered\n" },
+        { false, "WARNING: CUDA out of memory, skipping the batch\nloss is NaN\n" },
+        { false, TORCH_ERROR "loss=1\n" TRACEBACK "KeyError: 'lr'\n" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        if (gpu_error_is_out_of_memory(str_from(rows[i].output)) != rows[i].expected) {
+            fail_msg("%s", rows[i].output);
+        }
     }
 }
 
@@ -54,6 +133,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_ticks_of_all_cpus),
         TEST(test_lines_of_nvidia_smi),
+        TEST(test_memory_of_other_programs),
+        TEST(test_out_of_memory_errors),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
