@@ -11,7 +11,6 @@
 #include "base/ascii.h"
 #include "base/minmax.h"
 #include "base/sys/clock.h"
-#include "base/sys/environ.h"
 #include "base/sys/process.h"
 
 #define INTERVAL_MS      5000
@@ -33,25 +32,13 @@ static bool avoids_busy_gpus(const struct resources_found *found)
            && found->gpus_by != RESOURCES_BY_SLURM;
 }
 
-/* CUDA numbers the fastest device first by default, and nvidia-smi in bus order. */
-static bool indexes_agree(const struct gpus *gpus, const struct gpu_sample *sample)
-{
-    bool is_one_model = true;
-    for (size_t i = 1; i < sample->len; i++) {
-        is_one_model &=
-            fabs(sample->devices[i].total_mib - sample->devices[0].total_mib) < 1;
-    }
-    return is_one_model || gpus->by_bus
-           || strcmp(environ_or("CUDA_DEVICE_ORDER", ""), "PCI_BUS_ID") == 0;
-}
-
 const struct gpu_device *gpu_monitor_device(const struct agent *agent, size_t i)
 {
     const struct gpus *gpus = &agent->resources.gpus;
     const struct gpu_sample *sample = &agent->gpus.sample;
-    bool is_known =
-        strcmp(text_or(gpus->variable, GPUS_BY_CUDA), GPUS_BY_CUDA) == 0
-        && (!ascii_is_digit(gpus->names[i][0]) || indexes_agree(gpus, sample));
+    /* nvidia-smi numbers devices in bus order. */
+    bool is_known = strcmp(text_or(gpus->variable, GPUS_BY_CUDA), GPUS_BY_CUDA) == 0
+                    && (!ascii_is_digit(gpus->names[i][0]) || gpus->by_bus);
     return is_known ? gpu_sample_find(sample, gpus->names[i]) : NULL;
 }
 

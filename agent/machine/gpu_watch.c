@@ -5,6 +5,7 @@
  * exit status is ignored, since one broken device makes it nonzero. */
 #include "agent/machine/gpu_watch.h"
 
+#include "agent/machine/gpu_list.h"
 #include "base/sys/subprocess.h"
 
 #define OUTPUT_BYTES_MAX ((size_t)1024 * 1024)
@@ -55,7 +56,7 @@ static void on_end(void *ctx, const struct subprocess_result *result)
 
 static void start_query(struct gpu_watch *watch)
 {
-    char tool[] = "nvidia-smi";
+    AUTO_FREE char *tool = gpu_list_program("");
     AUTO_FREE char *query = mem_strdup(QUERIES[watch->query]);
     char format[] = "--format=csv,noheader,nounits";
     char *args[] = { tool, query, format, NULL };

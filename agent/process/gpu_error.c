@@ -31,7 +31,7 @@ static const char *const CONSEQUENCES[] = { "During handling of the above except
 
 static bool contains_any(struct str text, const char *const *parts)
 {
-    while (*parts != NULL && str_find(text, str_from(*parts)) == text.len) {
+    while (*parts != NULL && !str_contains(text, *parts)) {
         parts++;
     }
     return *parts != NULL;
@@ -48,7 +48,6 @@ bool gpu_error_is_out_of_memory(struct str output)
             after = output;
         }
     }
-    bool has_later_error =
-        str_find(after, STR_LIT("Traceback (most recent call last)")) < after.len;
+    bool has_later_error = str_contains(after, "Traceback (most recent call last)");
     return is_found && (!has_later_error || contains_any(after, CONSEQUENCES));
 }
