@@ -111,6 +111,13 @@ def large_batches_fail_before_the_first_result(lab):
     equal(sorted(results(lab).values()), [1, 2, 9, 10, 11, 12])
 
 
+def most_batches_are_too_large(lab):
+    Gpus(lab)
+    body = "allocate(8000 if x % 5 in (1, 2) else 32000); time.sleep(0.5)"
+    lab.winnow(*sweep(lab, body, 30), *OFFER)
+    equal(len(results(lab)), 12)
+
+
 def same_results_as_on_idle_gpus(lab):
     def search(name, share=1):
         body = "allocate(14000 if x % 2 else 4000); time.sleep(0.2)"
@@ -161,4 +168,5 @@ def nvidia_smi_hangs(lab):
 main(script_chooses_gpu_0, fraction_is_suggested_if_more_could_run, nvidia_smi_hangs,
      named_gpus_are_always_used, trials_are_not_colleagues, colleague_and_desktop,
      hidden_colleague_arrives_and_leaves, broken_gpu, idle_gpus_are_used_first,
-     large_batches_fail_before_the_first_result, same_results_as_on_idle_gpus)
+     large_batches_fail_before_the_first_result, same_results_as_on_idle_gpus,
+     most_batches_are_too_large)
