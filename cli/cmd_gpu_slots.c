@@ -2,6 +2,8 @@
 /* cmd_gpu_slots.c – divides this machine's GPUs among the processes of `minimize`. */
 #include "cli/io/io.h"
 
+#include <stdio.h>
+
 #include "agent/machine/resources.h"
 #include "cli/io/output.h"
 
@@ -15,12 +17,7 @@ static int cmd_gpu_slots(const struct opts *opts)
         return output_fail(&err);
     }
     resources_print_gpu_slots(count, &out);
-    for (size_t i = 0; i < out.len; i++) {
-        if (out.ptr[i] == '\0') {
-            out.ptr[i] = ' ';
-        }
-    }
-    return output_flush(&out);
+    return fwrite(strbuf_cstr(&out), 1, out.len, stdout) == out.len ? 0 : 1;
 }
 
 /* clang-format off */

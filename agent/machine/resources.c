@@ -226,14 +226,6 @@ static void find_job_id(const struct resources_system *system,
     found->job_node = variable(system, "SLURMD_NODENAME");
 }
 
-bool resources_in_job(void)
-{
-    const struct resources_system here = { .environ = (const char *const *)environ };
-    struct resources_found found = { .job_id = NULL };
-    find_job_id(&here, &found);
-    return found.job_id != NULL;
-}
-
 /* ---- devices ---- */
 
 /* True when the variable is set: what it shows is all that there is for us. */

@@ -51,9 +51,6 @@ struct resources_system {
 void resources_find(const struct resources_system *system,
                     struct resources_found *found);
 
-/* Whether this process runs in a batch job. */
-bool resources_in_job(void);
-
 /* ERR_USAGE if the value of --gpus is malformed, or has a device that is known not to
  * exist on this machine. */
 enum err_code resources_check_gpus(const char *list, struct err *err) MUST_USE;

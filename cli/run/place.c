@@ -147,7 +147,9 @@ void place_warn_of_earlier(const struct opts *opts, const char *home, const char
  * of a batch job are valid only in that job, and --gpus overrides them all. */
 static bool keep_gpu_variables(json_t *limits, const struct opts *opts)
 {
-    bool is_overridden = opts->values[OPT_GPUS] != NULL || resources_in_job();
+    struct resources_found here;
+    resources_find(&(struct resources_system){ .root = NULL }, &here);
+    bool is_overridden = opts->values[OPT_GPUS] != NULL || here.job_id != NULL;
     bool is_replaced = is_overridden || has_gpu_variable();
     bool is_restored = false;
     for (size_t i = 0; i < ARRAY_LEN(gpu_variables); i++) {

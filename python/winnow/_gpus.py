@@ -13,7 +13,7 @@ def worker_environments(gpus: float, jobs: int) -> list[dict[str, str]]:
     if not gpus:
         return [{}] * jobs
     lines = run(["gpu-slots", str(math.ceil(gpus))])[0].splitlines()
-    slots = [dict(entry.split("=", 1) for entry in line.split()) for line in lines]
+    slots = [dict(entry.split("=", 1) for entry in line.split("\0") if entry) for line in lines]
     if not slots:
         warn(f"run.resources.gpus is {gpus:g}, but this machine has too few GPUs; none is assigned")
         return [{}] * jobs
