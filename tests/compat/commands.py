@@ -31,6 +31,7 @@ READS = [
         "artifacts saving/0", "show grid --revisions", "replay failing",
         "plot history random", "plot slice random x", "plot contour random x y",
         "plot curves grid", "plot importance random", "plot timeline grid", "!plot rungs pruned",
+        "table repeated", "table grid --by x",
         "models", "models versions", "models versions line", "models log"),
     "ls", "trials grid --columns trial,x,value", "ls -o tsv", "trials grid -o tsv",
     "show RUN_ID -o json", "explain pruned/2 -o json", "logs grid/1 # exact",
@@ -117,8 +118,12 @@ def compare_reads(space, prefix, commands, run_id):
     def observe_all(program):
         space.require("rm", "-rf ../exported")
         (space.root / "exported").mkdir()
-        return {command: space.observe(program, command.replace("RUN_ID", run_id))
-                for command in filter(space.applies, commands)}
+        results = {command: space.observe(program, command.replace("RUN_ID", run_id))
+                   for command in filter(space.applies, commands)}
+        version = results.get("version -o json", {}).get("out", {})
+        if "commit" in version:  # each program has its own
+            version["commit"] = re.sub(r"^[0-9a-f]{40}", "HASH", version["commit"])
+        return results
 
     old = observe_all(space.old)
     before = home_digests(space)

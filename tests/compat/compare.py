@@ -15,7 +15,9 @@ VOLATILE = re.compile(r"(.*[_.])?(time|timestamp|ms|pid|seconds|duration|secret)
                       r"|memory_bytes|max_rss_bytes")
 # Whether these exist depends on how long a trial happened to run.
 SAMPLED = re.compile(r"(metrics\.)?system/.*")
-RANDOM_ID = re.compile(r"\b[0-9a-f]{32}\b")
+# Of runs, of ask-tell's agents, and of the directories of working copies.
+RANDOM_ID = re.compile(r"\b[0-9a-f]{32}\b|(?<=^ask-tell-\d-)[0-9a-f]{12}$"
+                       r"|(?<=/attempts/project\.)\w{6}(?=/)")
 
 
 class Difference(NamedTuple):
