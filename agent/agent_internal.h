@@ -374,8 +374,7 @@ void trial_gpus_check_exit(struct trial *trial);
 void gpu_monitor_start(struct agent *agent);
 /* Call about twice a second. */
 void gpu_monitor_poll(struct agent *agent);
-/* The sampled device of resources.gpus.names[i]; NULL: unknown. */
-const struct gpu_device *gpu_monitor_device(const struct agent *agent, size_t i);
+
 /* The program has exited: sets gpus.was_busy, and calls `done`, perhaps immediately. */
 void gpu_monitor_exited(struct trial *trial, void (*done)(struct trial *trial));
 void gpu_monitor_close(struct agent *agent);

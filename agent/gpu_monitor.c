@@ -32,16 +32,6 @@ static bool avoids_busy_gpus(const struct resources_found *found)
            && found->gpus_by != RESOURCES_BY_SLURM;
 }
 
-const struct gpu_device *gpu_monitor_device(const struct agent *agent, size_t i)
-{
-    const struct gpus *gpus = &agent->resources.gpus;
-    const struct gpu_sample *sample = &agent->gpus.sample;
-    /* nvidia-smi numbers devices in bus order. */
-    bool is_known = strcmp(text_or(gpus->variable, GPUS_BY_CUDA), GPUS_BY_CUDA) == 0
-                    && (!ascii_is_digit(gpus->names[i][0]) || gpus->by_bus);
-    return is_known ? gpu_sample_find(sample, gpus->names[i]) : NULL;
-}
-
 /* The next trial that holds GPUs, or NULL. */
 static struct trial *next_trial(const struct agent *agent, size_t *pos)
 {
@@ -114,7 +104,8 @@ static void read_sample(struct agent *agent, struct str text)
     self->claimed_by_others |= claimed_by_others(agent);
     self->load = (struct gpu_load){ 0 };
     for (size_t i = 0; i < agent->resources.gpus.len; i++) {
-        const struct gpu_device *device = gpu_monitor_device(agent, i);
+        const struct gpu_device *device =
+            gpu_sample_device(&self->sample, &agent->resources.gpus, i);
         uint32_t number = agent->resources.gpus.numbers[i];
         if (device == NULL || isnan(device->total_mib)) {
             continue;

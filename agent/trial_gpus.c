@@ -142,7 +142,8 @@ void trial_gpus_sampled(struct trial *trial)
         if ((trial->gpu_mask >> number & 1) == 0) {
             continue;
         }
-        const struct gpu_device *device = gpu_monitor_device(agent, i);
+        const struct gpu_device *device =
+            gpu_sample_device(&agent->gpus.sample, &agent->resources.gpus, i);
         if (device == NULL) {
             return;
         }

@@ -11,6 +11,22 @@
 #include "cli/pool/pool_options.h"
 #include "client/plan/plan.h"
 
+static void announce_drain(const struct local_workers *workers)
+{
+    struct agent_status agent = { .running =
+                                      (size_t)json_int(workers->status, "live") };
+    if (workers->agent != NULL) {
+        agent_status(workers->agent, &agent);
+    }
+    if (agent.running > 0) {
+        output_say("waiting for %zu running trials to finish; press Ctrl-C again "
+                   "to stop them",
+                   agent.running);
+    } else {
+        output_say("exiting; press Ctrl-C again if that takes too long");
+    }
+}
+
 static void on_signal(void *ctx, enum end_level level)
 {
     struct command_workers *self = ctx;
@@ -50,18 +66,7 @@ static void on_signal(void *ctx, enum end_level level)
                        : "stopping the running trials; the sweep can be resumed");
         local_workers_end(workers, LOCAL_END_STOP);
     } else if (was_active) {
-        struct agent_status agent = { .running =
-                                          (size_t)json_int(workers->status, "live") };
-        if (workers->agent != NULL) {
-            agent_status(workers->agent, &agent);
-        }
-        if (agent.running > 0) {
-            output_say("waiting for %zu running trials to finish; press Ctrl-C again "
-                       "to stop them",
-                       agent.running);
-        } else {
-            output_say("exiting; press Ctrl-C again if that takes too long");
-        }
+        announce_drain(workers);
         local_workers_end(workers, LOCAL_END_DRAIN);
     }
 }

@@ -101,9 +101,9 @@ void gpu_list_loads(const struct gpus *gpus, struct gpu_candidate *out)
     query("", "--query-gpu=" GPU_DEVICE_FIELDS, "--format=csv,noheader,nounits", &text);
     gpu_sample_parse(&sample, strbuf_str(&text));
     for (size_t i = 0; i < gpus->len; i++) {
-        const struct gpu_device *device = gpu_sample_find(&sample, gpus->names[i]);
+        const struct gpu_device *device = gpu_sample_device(&sample, gpus, i);
         struct gpu_candidate load = { .at = i, .used_mib = (double)NAN };
-        if (device != NULL && (gpus->by_bus || !ascii_is_digit(gpus->names[i][0]))) {
+        if (device != NULL) {
             load.used_mib = device->used_mib;
             load.is_busy = gpu_is_busy(device, device->used_mib);
         }

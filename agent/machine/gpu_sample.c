@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "base/ascii.h"
 #include "base/minmax.h"
 #include "base/num.h"
 
@@ -73,6 +74,21 @@ const struct gpu_device *gpu_sample_find(const struct gpu_sample *sample,
         }
     }
     return NULL;
+}
+
+/* nvidia-smi numbers devices in bus order, and CUDA by default the fastest first. */
+const struct gpu_device *
+gpu_sample_device(const struct gpu_sample *sample, const struct gpus *gpus, size_t i)
+{
+    bool is_one_model = true;
+    for (size_t k = 1; k < sample->len; k++) {
+        is_one_model &=
+            fabs(sample->devices[k].total_mib - sample->devices[0].total_mib) < 1;
+    }
+    bool is_known =
+        strcmp(text_or(gpus->variable, GPUS_BY_CUDA), GPUS_BY_CUDA) == 0
+        && (!ascii_is_digit(gpus->names[i][0]) || gpus->by_bus || is_one_model);
+    return is_known ? gpu_sample_find(sample, gpus->names[i]) : NULL;
 }
 
 double gpu_trial_mib(const struct gpu_sample *sample,

@@ -41,6 +41,9 @@ void gpu_sample_parse(struct gpu_sample *sample, struct str text);
 /* The device with this index or UUID, or NULL. */
 const struct gpu_device *gpu_sample_find(const struct gpu_sample *sample,
                                          const char *name);
+/* The device that programs get for gpus->names[i]; NULL: unknown. */
+const struct gpu_device *
+gpu_sample_device(const struct gpu_sample *sample, const struct gpus *gpus, size_t i);
 /* Memory of the trial's listed processes on the device. */
 double gpu_trial_mib(const struct gpu_sample *sample,
                      const struct gpu_device *device,

@@ -241,12 +241,8 @@ static bool gpus_by(const struct resources_system *system,
     bool by_slurm = strcmp(name, variable_name) != 0;
     gpus_parse_visible(text, &found->gpus);
     found->gpus.variable = variable_name;
-    /* People and batch systems take indexes from nvidia-smi, whereas CUDA by default
-     * counts from the fastest device. */
-    const char *order = variable(system, "CUDA_DEVICE_ORDER");
-    found->gpus.by_bus = by_slurm
-                         || (isdigit((unsigned char)found->gpus.names[0][0])
-                             && (order == NULL || strcmp(order, "FASTEST_FIRST") != 0));
+    const char *order = text_or(variable(system, "CUDA_DEVICE_ORDER"), "");
+    found->gpus.by_bus = by_slurm || strcmp(order, "PCI_BUS_ID") == 0;
     found->gpus_by = by_slurm ? RESOURCES_BY_SLURM : RESOURCES_BY_VARIABLE;
     return true;
 }

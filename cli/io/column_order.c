@@ -5,9 +5,9 @@
 #include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "core/gpu_share.h"
+#include "core/project_tags.h"
 #include "core/tracking/tracking.h"
 #include "core/work_files.h"
-#include "core/project_tags.h"
 
 /* Each is added to the rows that have the key `rows_with`. Append new ones. */
 static const struct {
@@ -49,7 +49,7 @@ static const char *const added_tags[] = {
     "tags." TAG_FILES_REUSABLE,       "tags." TAG_FILES_STAGED,
     "tags." TAG_FILES_TRIMMED,        "tags." TAG_FILES_REPLACED,
     "tags." TAG_FILES_LINKED,         "tags." TAG_GPUS_UNASSIGNED,
-    "tags." TAG_GPUS_FRACTION, "tags." TAG_CODE_VERSION
+    "tags." TAG_GPUS_FRACTION,        "tags." TAG_CODE_VERSION
 };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs

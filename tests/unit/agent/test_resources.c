@@ -288,8 +288,8 @@ static void test_wsl(void **state)
 {
     UNUSED(state);
     static const char *const beyond[] = { "CUDA_VISIBLE_DEVICES=1,2,0", NULL };
-    static const char *const fastest[] = { "CUDA_VISIBLE_DEVICES=1",
-                                           "CUDA_DEVICE_ORDER=FASTEST_FIRST", NULL };
+    static const char *const by_bus[] = { "CUDA_VISIBLE_DEVICES=1",
+                                          "CUDA_DEVICE_ORDER=PCI_BUS_ID", NULL };
     struct machine machine;
     struct resources_found found;
     machine_init(&machine, "0-15");
@@ -300,9 +300,9 @@ static void test_wsl(void **state)
     assert_string_equal(found.gpus.names[1], "1");
     look(&machine, beyond, &found);
     assert_int_equal(found.gpus.len, 1);
-    assert_true(found.gpus.by_bus);
-    look(&machine, fastest, &found);
     assert_false(found.gpus.by_bus);
+    look(&machine, by_bus, &found);
+    assert_true(found.gpus.by_bus);
     put_nvidia_smi(&machine, "Failed to initialize NVML");
     look(&machine, beyond, &found);
     assert_int_equal(found.gpus.len, 3);
