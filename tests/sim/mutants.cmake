@@ -313,11 +313,11 @@ mutant(copy_takes_over coordinator/engine/agents/engine_agent.c
 
 mutant(neighbor_not_blamed coordinator/engine/agents/blame.c
   [==[SEEN_BUSY_GPU, BLAME_NEIGHBOR]==]
-  [==[SEEN_BUSY_GPU, BLAME_POINT]==])
+  [==[SEEN_BUSY_GPU, BLAME_POINT]==] --seeds 101..1100)
 
 mutant(due_pause_starts_trials coordinator/engine/schedule/sched.c
   [==[ && sweep->pause != PAUSE_AWAITS_RESULTS]==]
-  [==[ && true]==])
+  [==[ && true]==] --seeds 141..1140)
 
 # Failures cost no try at an agent that is quarantined, and only there.
 mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
