@@ -107,7 +107,8 @@ def added_columns(lab):
 
     for args in (["export"], ["export", "check"], ["runs", "-o", "csv"],
                  ["show", "check/0", "-o", "csv"]):
-        assert header(*args).endswith(",metrics.precision,metrics.recall"), header(*args)
+        released = header(*args).removesuffix(",tags.winnow.code.version")
+        assert released.endswith(",metrics.precision,metrics.recall"), header(*args)
     assert header("runs", "-o", "csv").startswith("run_id,parent_id,name,status,kind,number,")
     assert header("models", "versions", "-o", "tsv").endswith(
         "\ttags.winnow.check.reference\ttags.winnow.check.profiled")

@@ -55,6 +55,7 @@ def interrupted_in_every_table(lab):
         return [lab.winnow(*words, "-o", "csv").out.splitlines()[0] for words in lists]
 
     assert not any("interrupted" in row for row in lab.json("trials") + lab.json("runs"))
+    wait_for("the project's tags", lambda: lab.json("show", "g/1")["tags"])
     before = headers()
     first.kill()
     wait_for("the sweep to be interrupted", lambda: lab.json("show").get("interrupted"))
