@@ -5,6 +5,8 @@
  * a new module comes with a change in the file that imports it. */
 #include "store/query/code_versions.h"
 
+#include <stdlib.h>
+
 #include "core/spec/project_path.h"
 
 #define VERSIONS_SHOWN 4
@@ -147,8 +149,16 @@ static void print_group(struct db *db,
     strbuf_adds(out, group->ranges.len > RANGES_SHOWN ? " and more" : "");
 }
 
-static json_t *describe(const struct comparison *self, bool with_names)
+static int by_start(const void *a, const void *b)
 {
+    const struct group *left = a;
+    const struct group *right = b;
+    return (left->start_ms > right->start_ms) - (left->start_ms < right->start_ms);
+}
+
+static json_t *describe(struct comparison *self, bool with_names)
+{
+    qsort(self->groups.ptr, self->groups.len, sizeof *self->groups.ptr, by_start);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_FREE char *files = project_paths_list(self->differing);
     int64_t time = 0;
