@@ -59,7 +59,8 @@ static void fx_hello(struct agent *agent, const struct agent_effect *effect)
     hello.variables = agent->variables;
     hello.holder = agent->holder;
     hello.gpu_load = agent->gpus.load;
-    agent->gpus.sent_busy = hello.gpu_load.busy;
+    agent->gpus.sent = hello.gpu_load;
+    hello.uses_busy_gpus = agent->resources.gpus_by == RESOURCES_BY_OPTION;
     if (agent->lifetime != NULL && agent->lifetime->ends_ms != 0) {
         int64_t deadline_ms = lifetime_deadline_ms(agent->lifetime);
         hello.left_ms = deadline_ms - clock_mono().ns / NS_PER_MS;
@@ -208,7 +209,7 @@ static void fx_heartbeat(struct agent *agent, bool leaving)
 {
     struct msg_heartbeat heartbeat = { agent->boot, leaving, clock_wall().ms,
                                        agent->gpus.load };
-    agent->gpus.sent_busy = heartbeat.gpu_load.busy;
+    agent->gpus.sent = heartbeat.gpu_load;
     uint8_t *data = NULL;
     size_t len = 0;
     enum err_code code = wire_pack_heartbeat(&heartbeat, &data, &len, NULL);

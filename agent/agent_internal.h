@@ -76,8 +76,7 @@ struct gpu_monitor {
     uint64_t claimed_by_others; /* at its start or end */
     struct mono exited_at[GPUS_PER_AGENT_MAX]; /* of the latest trial */
     double others_mib[GPUS_PER_AGENT_MAX];
-    struct gpu_load load;
-    uint64_t sent_busy;
+    struct gpu_load load, sent;
     bool delays_hello;
     bool has_run_trials;
 };

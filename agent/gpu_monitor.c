@@ -24,11 +24,11 @@
 
 /* ---- interpreting a sample ---- */
 
-/* False if the user or a batch system has chosen the devices. */
-static bool avoids_busy_gpus(const struct resources_found *found)
+/* A batch job's devices are its own. */
+static bool may_have_busy_gpus(const struct resources_found *found)
 {
     return found->gpus.len > 0 && found->job_id == NULL
-           && found->gpus_by != RESOURCES_BY_OPTION
+
            && found->gpus_by != RESOURCES_BY_SLURM;
 }
 
@@ -115,11 +115,12 @@ static void read_sample(struct agent *agent, struct str text)
                            self->others_mib[number]);
         self->others_mib[number] = others;
         self->load.free_mib[number] = (uint32_t)max_f64(device->total_mib - others, 0);
-        if (avoids_busy_gpus(&agent->resources) && gpu_is_busy(device, others)) {
+        if (may_have_busy_gpus(&agent->resources) && gpu_is_busy(device, others)) {
             self->load.busy |= (uint64_t)1 << number;
         }
     }
-    agent->gpu_claims.busy = self->load.busy;
+    agent->gpu_claims.busy =
+        agent->resources.gpus_by == RESOURCES_BY_OPTION ? 0 : self->load.busy;
 }
 
 /* ---- taking samples ---- */
@@ -136,7 +137,7 @@ static void notify(struct agent *agent, bool is_new)
             agent_feed(agent, &(struct agent_event){ .kind = AGENT_EV_PEER_UP });
         }
     }
-    if (self->load.busy != self->sent_busy) {
+    if (memcmp(&self->load, &self->sent, sizeof self->load) != 0) {
         agent_feed(agent, &(struct agent_event){ .kind = AGENT_EV_GPU_LOAD });
     }
     /* Reporting may add and remove trials, so they are collected first. */
@@ -196,13 +197,14 @@ static int64_t interval_ms(const struct agent *agent)
         return agent->usage_ms > 0 ? min_i64(agent->usage_ms, INTERVAL_MS)
                                    : INTERVAL_MS;
     }
-    return self->watch != NULL && avoids_busy_gpus(&agent->resources) ? IDLE_INTERVAL_MS
-                                                                      : INT64_MAX;
+    return self->watch != NULL && may_have_busy_gpus(&agent->resources)
+               ? IDLE_INTERVAL_MS
+               : INT64_MAX;
 }
 
 void gpu_monitor_start(struct agent *agent)
 {
-    if (avoids_busy_gpus(&agent->resources)) {
+    if (may_have_busy_gpus(&agent->resources)) {
         agent->gpus.delays_hello = true;
         start_sample(agent);
     }
@@ -234,7 +236,7 @@ void gpu_monitor_exited(struct trial *trial, void (*done)(struct trial *trial))
         }
     }
     if (trial->gpus.out_of_memory && self->sample.len > 0
-        && avoids_busy_gpus(&trial->agent->resources)) {
+        && may_have_busy_gpus(&trial->agent->resources)) {
         trial->gpus.on_sampled = done;
     } else {
         done(trial);

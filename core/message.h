@@ -47,6 +47,7 @@ struct msg_hello {
     uint64_t memory_bytes;
     uint64_t gpu_mask; /* bit i: device index i */
     struct gpu_load gpu_load;
+    bool uses_busy_gpus;   /* the user named the devices */
     uint32_t nodes;        /* machines of its job; 0: 1 */
     bool sets_experiment;  /* it passes a sweep's experiment on to the trials */
     uint32_t rules;        /* its SWEEP_RULES; 0: those of this program */

@@ -150,7 +150,7 @@ void agent_report_destroy(struct agent_report *report);
 enum agent_event_kind {
     AGENT_EV_PEER_UP,      /* a connection to the coordinator */
     AGENT_EV_PEER_DOWN,    /* it is gone */
-    AGENT_EV_GPU_LOAD,     /* the set of busy GPUs has changed */
+    AGENT_EV_GPU_LOAD,     /* other people's use of GPUs has changed */
     AGENT_EV_HELLO_WANTED, /* messages; see winnow.proto for their meaning */
     AGENT_EV_WELCOME,
     AGENT_EV_REFUSE,

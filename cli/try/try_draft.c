@@ -98,6 +98,11 @@ enum err_code try_draft(const char *text,
         && *report_out != NULL) {
         json_put_bool(*report_out, "interrupted", true);
     }
+    if (sweep.options.gpu != NULL && here.gpus.len > 1
+        && strcmp(json_text(*report_out, "end"), "failed") == 0) {
+        output_say("the trial had GPU %s; to try another, set " GPUS_BY_CUDA,
+                   sweep.options.gpu);
+    }
     if (backup_restore(backup, json_object_get(writes, "replaced"), output_say, err)
         != ERR_OK) {
         return err->code;

@@ -328,11 +328,14 @@ static void warn_of_devices(struct nni *n)
             strbuf_addc(&list, *text);
         }
     }
+    bool uses_busy =
+        strcasecmp(node_text(node_get(local, "useActiveGpu"), ""), "true") == 0;
     if (list.len > 0) {
-        conversion_warn(n->c, "gpuIndices", "pass `--gpus %s` to `winnow run`",
+        conversion_warn(n->c, "gpuIndices",
+                        uses_busy ? "pass `--gpus %s` to `winnow run`"
+                                  : "set CUDA_VISIBLE_DEVICES=%s for `winnow run`",
                         strbuf_cstr(&list));
-    } else if (strcasecmp(node_text(node_get(local, "useActiveGpu"), ""), "true")
-               == 0) {
+    } else if (uses_busy) {
         conversion_warn(n->c, "useActiveGpu",
                         "free GPUs are preferred; to use busy ones too, list them in "
                         "--gpus of `winnow run`");

@@ -129,6 +129,7 @@ struct past {
     int64_t until_ms;          /* wall clock: not given out before */
     int64_t backoff_ms;        /* nor is the wait longer than this */
     enum gpu_need awaits;      /* while held; GPU_ANY: the end of its backoff */
+    uint32_t free_mib;         /* not recorded: GPU memory that was too little */
 };
 
 /* What a failed trial waits for before it runs at another place; see moves.c. */
@@ -547,8 +548,10 @@ struct agent {
     uint64_t used_memory, used_gpus;
     uint32_t used_gpu_parts[GPUS_PER_AGENT_MAX]; /* of each device, see gpu_share.h */
     struct gpu_load gpu_load;
-    uint64_t gpus_left_out;        /* suspected or faulty, and no probe is due */
-    uint64_t gpus_reserved;        /* for trials that wait for a whole one */
+    bool uses_busy_gpus;
+    uint64_t gpus_failing;  /* trials keep failing there, and none has succeeded */
+    uint64_t gpus_left_out; /* suspected or faulty, and no probe is due */
+    uint64_t gpus_reserved; /* for trials that wait for a whole one */
     const struct sweep *keeps_for; /* placement.c; NULL: no reservation */
     struct mono seen;              /* last word from it */
     struct heap_node lease_node;   /* in engine.leases while expected */

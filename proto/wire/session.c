@@ -83,6 +83,7 @@ gpu_load_read(uint64_t busy, const uint32_t *free_mib, size_t len)
 }
 
 #define HELLO_FIELDS(X)                                                                \
+    X(IF_SET, uses_busy_gpus)                                                          \
     X(TEXT, program)                                                                   \
     X(TEXT, job)                                                                       \
     X(ALWAYS, boot)                                                                    \

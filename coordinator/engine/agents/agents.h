@@ -116,6 +116,7 @@ enum trust {
 enum trust place_trust(const struct place *place, const struct agent *agent);
 /* A single command may not be safe to repeat, and servers replace their workers. */
 bool sweep_repeats_failures(const struct sweep *sweep);
+bool sweep_is_out_of_trials(const struct engine *engine, const struct sweep *sweep);
 bool place_fails_often(const struct place *place);
 void failure_set_wait(struct engine *engine,
                       struct failure *failure,

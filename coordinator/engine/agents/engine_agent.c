@@ -532,6 +532,7 @@ static void agent_set_offer(struct agent *agent, const struct msg_hello *hello)
     agent->memory_bytes = hello->memory_bytes;
     agent->gpu_mask = hello->gpu_mask;
     agent->gpu_load = hello->gpu_load;
+    agent->uses_busy_gpus = hello->uses_busy_gpus;
     agent->nodes = hello->nodes > 1 ? hello->nodes : 1;
     agent->only_sweep = hello->only_sweep;
     agent->wanted = 0;

@@ -106,7 +106,7 @@ static bool has_results(const struct sweep *sweep)
     return sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] > 0;
 }
 
-static bool is_out_of_trials(const struct engine *engine, const struct sweep *sweep)
+bool sweep_is_out_of_trials(const struct engine *engine, const struct sweep *sweep)
 {
     return sweep->counts[TRIAL_QUEUED] == 0 && sweep_wants(engine, sweep) == 0;
 }
@@ -164,7 +164,7 @@ static enum trust trust_needed(const struct engine *engine,
         return TRUST_FAILING;
     }
     bool is_last_chance = sweep->live == 0 && sweep->pause == PAUSE_NOT_DUE
-                          && is_out_of_trials(engine, sweep);
+                          && sweep_is_out_of_trials(engine, sweep);
     return is_last_chance ? TRUST_UNTRIED : TRUST_HAS_WORKED;
 }
 
@@ -209,7 +209,7 @@ static bool keeps_trying(const struct engine *engine,
     return node->health != PLACE_FAULTY && has_results(sweep)
            && activity_of(node).is_proven
            && failures_in_a_row(node, BY_START) < IDLE_FAILURES
-           && !is_out_of_trials(engine, sweep);
+           && !sweep_is_out_of_trials(engine, sweep);
 }
 
 static bool job_is_expected(const struct engine *engine,
@@ -274,7 +274,7 @@ static bool moves_at_once(const struct engine *engine,
     return !failure->has_trained
            && (!place_is_proven(place, failure->agent) || !has_results(sweep)
                || failure->trial->of != NULL
-               || (place->gpu != 0 && is_out_of_trials(engine, sweep)));
+               || (place->gpu != 0 && sweep_is_out_of_trials(engine, sweep)));
 }
 
 /* A small sweep has run out of trials before a new node could fail often. */
@@ -289,7 +289,7 @@ static bool has_failed_last_trials(const struct engine *engine,
     struct activity now = activity_of(place);
     bool is_new = !now.is_proven || (!last->agent->proven && !has_results(sweep));
     return is_new && last->state == FAILURE_OPEN && now.running == 0
-           && is_out_of_trials(engine, sweep);
+           && sweep_is_out_of_trials(engine, sweep);
 }
 
 void failure_set_wait(struct engine *engine,
@@ -370,7 +370,7 @@ review_failures(struct engine *engine, struct place *place, bool fails_often)
             }
             if (wait == MOVE_AWAITS_JOB
                 && (sweep->pause != PAUSE_NOT_DUE
-                    || (sweep->live == 0 && is_out_of_trials(engine, sweep)))) {
+                    || (sweep->live == 0 && sweep_is_out_of_trials(engine, sweep)))) {
                 delayed = sweep;
             }
             place->is_unavoidable |=

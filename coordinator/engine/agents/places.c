@@ -339,7 +339,11 @@ static void note_success(struct engine *engine,
         const struct failure *failure = place_find_failure(place, trial);
         if (failure != NULL && failure->state == FAILURE_OPEN) {
             place->succeeded_on = attempt->agent->node;
-            judge_gpu(place);
+            /* The cause may have passed everywhere, which the GPU's next trial shows.
+             */
+            if (sweep_is_out_of_trials(engine, trial->sweep)) {
+                judge_gpu(place);
+            }
         }
     }
 }

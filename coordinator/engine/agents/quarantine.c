@@ -267,6 +267,11 @@ leave_out_gpu(const struct engine *engine, struct place *place, struct effects *
         agent->gpus_left_out ^= place->gpu;
         agent_reindex(agent);
     }
+    bool is_failing = place->health != PLACE_PROVEN && place->failures.len > 1;
+    if (is_failing != ((agent->gpus_failing & place->gpu) != 0)) {
+        agent->gpus_failing ^= place->gpu;
+        agent_reindex(agent);
+    }
     if (place->health == PLACE_FAULTY && !place->is_named && agent->proven
         && gpus_in(agent->gpu_mask) > 1) {
         place->is_named = true;

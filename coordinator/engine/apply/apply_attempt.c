@@ -317,6 +317,7 @@ static enum err_code apply_ended(struct engine *engine,
     enum retry_cause cause = retry_cause_of(ended->end);
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
     enum gpu_need need = attempt->has_shared_gpu ? GPU_WHOLE : GPU_FREE;
+    uint32_t free_mib = attempt_free_mib(attempt);
     places_note_end(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
         joined_take_end(attempt, record);
@@ -364,7 +365,7 @@ static enum err_code apply_ended(struct engine *engine,
         past_hold(engine, trial, record->time);
     } else if (code == ERR_OK && was_crowded_out(ended)
                && trial->state == TRIAL_QUEUED) {
-        trial_await_gpu(engine, trial, need, record->time);
+        trial_await_gpu(engine, trial, need, free_mib, record->time);
     }
     if (code == ERR_OK && trial_state_is_final(trial->state)) {
         sweep_learn(trial->sweep, trial);

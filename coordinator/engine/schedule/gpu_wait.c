@@ -12,6 +12,10 @@
 
 /* For neighbors that arrive again and again while the trial runs. */
 #define GPU_WAITS_MAX 5u
+/* Waiting trials beyond one for each result; about what samplers draw at random. */
+#define BACKLOG_MAX 8u
+/* A busy GPU is worth another attempt with half as much memory again, plus this. */
+#define MORE_MIB 1024u
 /* Between checks of a wait that is past its time limit. */
 #define RECHECK_MS ((int64_t)60 * MS_PER_S)
 
@@ -24,11 +28,13 @@ bool attempt_may_await_gpu(const struct attempt *attempt)
 void trial_await_gpu(struct engine *engine,
                      struct trial *trial,
                      enum gpu_need need,
+                     uint32_t free_mib,
                      struct wall since)
 {
     trial->gpu_waits++;
     past_hold_for(engine, trial, need, since,
                   (int64_t)GPU_WAIT_MINUTES * 60 * MS_PER_S);
+    trial->past->free_mib = free_mib;
     for (size_t i = 0; i < engine->gpu_waiters.len; i++) {
         if (engine->gpu_waiters.ptr[i] == trial->sweep->key) {
             return;
@@ -44,6 +50,24 @@ size_t sweep_awaiting(const struct sweep *sweep, enum gpu_need need)
         count += container_of(link, struct trial, queue_node)->past->awaits == need;
     }
     return count;
+}
+
+bool sweep_has_gpu_backlog(const struct sweep *sweep)
+{
+    size_t limit =
+        BACKLOG_MAX + sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED];
+    return sweep->held.len >= limit && sweep->spec->run.resources.gpus > 0
+           && sweep->spec->sampler->learns && sweep_awaiting(sweep, GPU_FREE) >= limit;
+}
+
+static uint64_t gpus_too_full(const struct agent *agent, const struct trial *trial)
+{
+    uint64_t enough_mib = (uint64_t)trial->past->free_mib * 3 / 2 + MORE_MIB;
+    uint64_t full = 0;
+    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
+        full |= (uint64_t)(agent->gpu_load.free_mib[i] < enough_mib) << i;
+    }
+    return full & agent->gpu_load.busy;
 }
 
 struct offer {
@@ -67,7 +91,8 @@ find_offer(const struct engine *engine, const struct trial *trial, enum gpu_need
         }
         uint64_t among =
             agent_open_gpus(agent, resources->gpus, trial_failed_gpus(trial, agent));
-        among &= ~agent->gpus_reserved & ~(need == GPU_FREE ? agent->gpu_load.busy : 0);
+        among &= ~agent->gpus_reserved
+                 & ~(need == GPU_FREE ? gpus_too_full(agent, trial) : 0);
         if (gpus_in(among) < resources->gpus) {
             continue;
         }
@@ -107,8 +132,10 @@ static void warn_of_wait(const struct trial *trial, struct effects *effects)
             effects, sweep->holder,
             mem_printf(
                 "sweep '%s': a trial ran out of memory on a GPU that other processes "
-                "use; such trials wait up to %d minutes for a free GPU",
-                sweep->spec->name, GPU_WAIT_MINUTES));
+                "use; such trials wait up to %d minutes for a free GPU; to give up on "
+                "this one, run winnow stop %s/%u",
+                sweep->spec->name, GPU_WAIT_MINUTES, sweep->spec->name,
+                (trial->of != NULL ? trial->of : trial)->number));
     }
 }
 
@@ -130,7 +157,7 @@ static void place_waiters(struct engine *engine,
         }
         warn_of_wait(trial, effects);
         if (offer.agent == NULL) {
-            return;
+            continue;
         }
         /* Idle GPUs may be what another sweep's reservation is waiting for. */
         if ((offer.gpus & offer.agent->used_gpus) == 0) {

@@ -69,12 +69,19 @@ static uint64_t without(uint64_t gpus, uint64_t avoided, uint32_t count)
     return gpus_in(gpus & ~avoided) >= count ? gpus & ~avoided : gpus;
 }
 
+static uint64_t avoided_as_busy(const struct agent *agent)
+{
+    return agent->uses_busy_gpus ? 0 : agent->gpu_load.busy;
+}
+
 uint64_t agent_open_gpus(const struct agent *agent, uint32_t count, uint64_t avoided)
 {
     uint64_t usable =
         without(without(agent->gpu_mask, avoided, count), agent->gpus_left_out, count);
-    uint64_t open = usable & ~agent->gpu_load.busy;
-    uint32_t missing = count > gpus_in(open) ? count - gpus_in(open) : 0;
+    uint64_t open = usable & ~avoided_as_busy(agent);
+    /* A GPU may be free only because it is broken. */
+    uint32_t working = gpus_in(open & ~agent->gpus_failing);
+    uint32_t missing = count > working ? count - working : 0;
     return open | best_gpus(agent, usable & ~open, missing, by_free_memory);
 }
 
@@ -89,7 +96,7 @@ bool agent_yields_to_free_gpus(const struct engine *engine,
                                const struct sweep *sweep)
 {
     uint32_t count = sweep_next_needs(sweep)->gpus;
-    if (agent->gpu_load.busy == 0 || has_free_gpus(agent, count)) {
+    if (avoided_as_busy(agent) == 0 || has_free_gpus(agent, count)) {
         return false;
     }
     for (size_t i = 0; i < engine->leases.len; i++) {
@@ -161,6 +168,16 @@ agent_least_used_gpus(const struct agent *agent, uint64_t among, uint32_t count)
     return best_gpus(agent, among, count, by_fewest_trials);
 }
 
+uint32_t attempt_free_mib(const struct attempt *attempt)
+{
+    uint32_t least = UINT32_MAX;
+    for (unsigned i = 0; i < GPUS_PER_AGENT_MAX; i++) {
+        uint32_t mib = attempt->agent->gpu_load.free_mib[i];
+        least = has_device(attempt->gpu_mask, i) && mib < least ? mib : least;
+    }
+    return least;
+}
+
 void attempt_note_sharing(struct attempt *attempt)
 {
     const struct agent *agent = attempt->agent;
@@ -199,7 +216,7 @@ void agent_count_gpus(struct agent *agent, const struct attempt *attempt, bool t
 void engine_warn_busy_gpu(const struct attempt *attempt, struct effects *effects)
 {
     struct sweep *sweep = attempt->trial->sweep;
-    uint64_t busy = attempt->gpu_mask & attempt->agent->gpu_load.busy;
+    uint64_t busy = attempt->gpu_mask & avoided_as_busy(attempt->agent);
     if (busy != 0 && !sweep->busy_gpu_warned) {
         sweep->busy_gpu_warned = true;
         engine_warn(effects, sweep->holder,

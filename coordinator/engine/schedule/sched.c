@@ -55,7 +55,8 @@ uint64_t sweep_budget_left(const struct sweep *sweep)
 
 uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
 {
-    if (sweep->state != SWEEP_RUNNING || sweep_is_over(engine, sweep, NULL)) {
+    if (sweep->state != SWEEP_RUNNING || sweep_is_over(engine, sweep, NULL)
+        || sweep_has_gpu_backlog(sweep)) {
         return 0;
     }
     uint64_t most = sweep->exhausted ? sweep_enqueued_left(sweep) : UINT64_MAX;

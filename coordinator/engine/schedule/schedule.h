@@ -163,6 +163,8 @@ uint64_t agent_pick_gpus(const struct engine *engine,
                          uint64_t among);
 uint64_t
 agent_least_used_gpus(const struct agent *agent, uint64_t among, uint32_t count);
+/* The memory that other people leave on the fullest of its GPUs. */
+uint32_t attempt_free_mib(const struct attempt *attempt);
 /* For apply.c, before the new attempt is counted. */
 void attempt_note_sharing(struct attempt *attempt);
 uint32_t attempt_gpu_parts(const struct attempt *attempt);
@@ -177,9 +179,12 @@ bool attempt_may_await_gpu(const struct attempt *attempt);
 void trial_await_gpu(struct engine *engine,
                      struct trial *trial,
                      enum gpu_need need,
+                     uint32_t free_mib,
                      struct wall since);
 /* The number of held trials that wait for this. */
 size_t sweep_awaiting(const struct sweep *sweep, enum gpu_need need);
+/* So many wait that its sampler would spend the budget with nothing to learn from. */
+bool sweep_has_gpu_backlog(const struct sweep *sweep);
 /* Starts those trials, or reserves GPUs for them. */
 void engine_place_gpu_waiters(struct engine *engine, struct effects *effects);
 /* Fails the trial if only other people's processes keep it waiting. */

@@ -354,6 +354,9 @@ static void judge_end(const struct engine *engine,
     if (is_excused(engine, attempt, ended)) {
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false;
+        strbuf_adds(cause, ended->gpu_out_of_memory && cause->len == 0
+                               ? "out of memory on a GPU that was not its alone"
+                               : "");
         return;
     }
     switch (ended->end) {

@@ -94,8 +94,9 @@ winnow.minimize(train, {"x": winnow.log(0.1, 1)}, trials=int(sys.argv[2]), jobs=
 def convert_keeps_the_keys_of_nni(lab):
     for keys, words in (
             ("trialGpuNumber: 1\ntrainingService: {maxTrialNumberPerGpu: 6, gpuIndices: [1, 2]}",
-             ["gpus: 0.1666}", "--gpus 1,2"]),
-            ("trial: {gpuNum: 1}\nlocalConfig: {maxTrialNumPerGpu: 2, gpuIndices: '0,3'}",
+             ["gpus: 0.1666}", "CUDA_VISIBLE_DEVICES=1,2"]),
+            ("trial: {gpuNum: 1}\nlocalConfig: {maxTrialNumPerGpu: 2, gpuIndices: '0,3', "
+             "useActiveGpu: true}",
              ["gpus: 0.5}", "--gpus 0,3"]),
             ("trialGpuNumber: 2\ntrainingService: {maxTrialNumberPerGpu: 2, useActiveGpu: True}",
              ["gpus: 2}", "cannot share", "useActiveGpu"]),

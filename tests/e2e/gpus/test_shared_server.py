@@ -61,6 +61,12 @@ def named_gpus_are_always_used(lab):
     equal(sorted(gpus.used()), ["0", "1"])
 
 
+def a_full_named_gpu_loses_no_point(lab):
+    Gpus(lab).occupy(0, 22000)
+    lab.winnow(*sweep(lab, "allocate(8000)", 4), *OFFER, "--gpus", "0,1")
+    equal(len(results(lab)), 4)
+
+
 def hidden_colleague_arrives_and_leaves(lab):
     gpus = Gpus(lab, 1)
     gpus.set("hidden")
@@ -166,7 +172,8 @@ def nvidia_smi_hangs(lab):
 
 
 main(script_chooses_gpu_0, fraction_is_suggested_if_more_could_run, nvidia_smi_hangs,
-     named_gpus_are_always_used, trials_are_not_colleagues, colleague_and_desktop,
+     named_gpus_are_always_used,
+     a_full_named_gpu_loses_no_point, trials_are_not_colleagues, colleague_and_desktop,
      hidden_colleague_arrives_and_leaves, broken_gpu, idle_gpus_are_used_first,
      large_batches_fail_before_the_first_result, same_results_as_on_idle_gpus,
      most_batches_are_too_large)

@@ -160,8 +160,12 @@ static void test_a_faulty_gpu_gets_a_probe(void **state)
     while (on(&rig, 0x1) != NULL) {
         fail_with(&rig, on(&rig, 0x1), (struct rec_ended){ 0 });
     }
-    succeed(&rig, on(&rig, 0x2));
-    succeed(&rig, on(&rig, 0x2));
+    while (on(&rig, 0x1) == NULL) {
+        succeed(&rig, on(&rig, 0x2));
+    }
+    assert_null(rig.warning); /* the cause may have passed */
+    fail_with(&rig, on(&rig, 0x1), (struct rec_ended){ 0 });
+    assert_non_null(strstr(rig.warning, "GPU 0 of lab seems to be faulty"));
     pass_minutes(&rig, 9, 0);
     assert_null(on(&rig, 0x1));
     pass_minutes(&rig, 1, 0);
@@ -236,6 +240,47 @@ static void test_a_trial_waits_for_a_free_gpu(void **state)
     assert_null(on(&rig, 0xf));
     pass_minutes(&rig, 1, 0x7);
     assert_ptr_equal(on(&rig, 0x8), trial(&rig, 0));
+    rig_fini(&rig);
+}
+
+static void test_more_room_ends_a_wait(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0x1, 0x1);
+    fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
+    run(&rig, 0);
+    rig_step(&rig, (struct event){ .kind = EV_HEARTBEAT,
+                                   .peer = 1,
+                                   .as.heartbeat.gpu_load = { 0x1, { 20000 } } });
+    fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
+    assert_null(on(&rig, 0x1));
+    rig_fini(&rig);
+}
+
+static void test_full_gpus_do_not_use_up_a_search(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1") "search: {sampler: learning}\n", 0x1, 0x1);
+    while (on(&rig, 0x1) != NULL) {
+        fail_with(&rig, on(&rig, 0x1), no_memory_on_busy);
+    }
+    assert_int_equal(sweep(&rig)->trials.len, 8);
+    pass_minutes(&rig, 1, 0);
+    run(&rig, 0);
+    assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], 40);
+    rig_fini(&rig);
+}
+
+static void test_the_only_free_gpu_is_broken(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SWEEP("1"), 0xf, 0xe);
+    run(&rig, 0x1);
+    assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], POINTS);
+    assert_non_null(strstr(rig.warning, "GPU 0 of lab seems to be faulty"));
     rig_fini(&rig);
 }
 
@@ -314,6 +359,9 @@ int main(void)
         cmocka_unit_test(test_results_offset_large_batches),
         cmocka_unit_test(test_busy_gpus_are_not_used),
         cmocka_unit_test(test_a_trial_waits_for_a_free_gpu),
+        cmocka_unit_test(test_more_room_ends_a_wait),
+        cmocka_unit_test(test_full_gpus_do_not_use_up_a_search),
+        cmocka_unit_test(test_the_only_free_gpu_is_broken),
         cmocka_unit_test(test_the_wait_has_a_limit),
         cmocka_unit_test(test_fractions_use_idle_gpus_first),
         cmocka_unit_test(test_a_crowded_trial_runs_alone),
