@@ -65,7 +65,10 @@ void trial_report_exit(struct trial *trial,
                        mono_before(trial->started_at, trial->agent->whole_job_start),
                    .steps_counted = steps_were_counted(trial),
                    .gpu_out_of_memory = trial->gpus.out_of_memory,
-                   .gpu_was_busy = trial->gpus.was_busy,
+                   /* The trial of --try fails at once, instead of waiting for a free
+                      GPU. */
+                   .gpu_was_busy =
+                       trial->gpus.was_busy && trial->agent->observer == NULL,
                    .gpu_mask = trial->gpu_mask,
                    .user_cpu_ms = news->user_ms,
                    .system_cpu_ms = news->system_ms,

@@ -70,6 +70,10 @@ static enum err_code give_gpu(const struct gpus *gpus,
         return ERR_OK;
     }
     gpu_list_loads(gpus, loads);
+    if (loads[0].is_busy) {
+        output_say("no GPU is free, as other processes use them; the trial runs on the "
+                   "emptiest, and may run out of memory");
+    }
     options->gpu = isnan(loads[0].used_mib) ? NULL : gpus->names[loads[0].at];
     options->gpu_mib = loads[0].used_mib;
     return spec_text_replace(text, "run.resources.gpus", "1", err);

@@ -204,6 +204,21 @@ static long long seconds_left(const struct asking *ask, const struct heap_node *
     return (long long)((left_ms + MS_PER_S - 1) / MS_PER_S);
 }
 
+/* The command that cancels the trials in question that wait for a free GPU. */
+static char *stop_gpu_waiters(const struct asking *ask)
+{
+    AUTO_STRBUF struct strbuf numbers = STRBUF_INIT(SIZE_MAX / 2);
+    LIST_FOREACH (link, &ask->sweep->held) {
+        const struct trial *trial = container_of(link, struct trial, queue_node);
+        if (trial->past->awaits == GPU_FREE
+            && (ask->trial == NULL || ask->trial == trial)) {
+            strbuf_addf(&numbers, " %u",
+                        (trial->of != NULL ? trial->of : trial)->number);
+        }
+    }
+    return mem_printf("winnow stop %s%s", ask->name, strbuf_cstr(&numbers));
+}
+
 /* Returns the number of trials in question that wait for such a GPU. */
 static size_t why_gpu_wait(const struct asking *ask, enum gpu_need need)
 {
@@ -214,12 +229,12 @@ static size_t why_gpu_wait(const struct asking *ask, enum gpu_need need)
         because(ask, EXPLAIN_BACK_OFF,
                 need == GPU_FREE ? mem_printf(
                     "%zu trial%s ran out of memory on a GPU that other processes use; "
-                    "waiting up to %d minutes for a free GPU",
+                    "waiting up to %d minutes for a free GPU, unless you give up",
                     n, plural(n), GPU_WAIT_MINUTES)
                                  : mem_printf("%zu trial%s ran out of memory on a "
                                               "shared GPU; waiting to run alone",
                                               n, plural(n)),
-                NULL);
+                need == GPU_FREE ? stop_gpu_waiters(ask) : NULL);
     }
     return n;
 }

@@ -355,7 +355,7 @@ static void judge_end(const struct engine *engine,
         ended->state = state_after_failure(engine, attempt, END_CANCELLED);
         ended->counts = false;
         strbuf_adds(cause, ended->gpu_out_of_memory && cause->len == 0
-                               ? "out of memory on a GPU that was not its alone"
+                               ? "out of memory on a shared GPU"
                                : "");
         return;
     }

@@ -72,6 +72,9 @@ def init_observes_the_gpu(lab):
         text = lab.winnow("init", "--try", "-o", "-", "python3", "train.py").out
         assert wanted in text, text
     equal(gpus.used(), ["2"])
+    lab.write("train.py", TRAIN % "mock_gpus.allocate(23000)")
+    failed = lab.winnow("init", "--try", "-o", "-", "python3", "train.py", status=1)
+    assert "no GPU is free" in failed.err, failed
 
 
 def processes_get_a_gpu_each(lab):

@@ -232,7 +232,7 @@ static void test_a_trial_waits_for_a_free_gpu(void **state)
     assert_non_null(strstr(rig.warning, "the emptiest, GPU 1 of lab"));
     fail_with(&rig, trial(&rig, 0), no_memory_on_busy);
     assert_non_null(strstr(rig.warning, "wait up to 60 minutes"));
-    EXPECT(&rig, "s", 0, { EXPLAIN_BACK_OFF, "for a free GPU", NULL });
+    EXPECT(&rig, "s", 0, { EXPLAIN_BACK_OFF, "for a free GPU", "winnow stop s 0" });
     run(&rig, 0);
     assert_int_equal(sweep(&rig)->counts[TRIAL_FINISHED], POINTS - 1);
     rig_restart(&rig);
