@@ -725,6 +725,13 @@ void engine_replay_curve(struct engine *engine,
     if (trial == NULL || !has_curve(trial)) {
         return;
     }
+    /* The live attempt's points are already there, and are read again in their turn. */
+    const struct joined *joined = trial->joined;
+    bool is_first = joined != NULL && joined->parts.len > 0
+                    && joined->parts.ptr[0].attempt == of->key.attempt;
+    if (is_first && trial->curve != NULL) {
+        curve_cut(trial->curve, 0);
+    }
     if (len > 0 && trial->curve != NULL) { /* as it was when this attempt began */
         curve_cut(trial->curve, steps[0]);
         trial->curve->line = (struct step_line){ .known = 0 };

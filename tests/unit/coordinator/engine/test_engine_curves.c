@@ -163,6 +163,24 @@ static void finished_trials_keep_their_whole_curve(void **state)
     }
 }
 
+static void steps_out_of_order_survive_a_restart(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, "{pruner: median}");
+    starts(&rig, 1, key(0, 1), false);
+    point(&rig, 1, key(0, 1), 2, 20, 0.9);
+    point(&rig, 1, key(0, 1), 3, 1, 0.5);
+    rig_hello(&rig, 1, "a", 2, 1);
+    starts(&rig, 1, key(0, 2), true);
+    point(&rig, 1, key(0, 2), 2, 21, 0.9);
+    point(&rig, 1, key(0, 2), 3, 1, 0.25);
+    assert_true(engine_trial(rig.engine, key(0, 2))->curve->losses[0] < -0.4);
+    rig_restart_stored(&rig);
+    assert_true(engine_trial(rig.engine, key(0, 2))->curve->losses[0] < -0.4);
+    rig_fini(&rig);
+}
+
 static void nothing_resumes_without_a_checkpoint_directory(void **state)
 {
     UNUSED(state);
@@ -185,6 +203,7 @@ int main(void)
         TEST(patience_counts_earlier_attempts),
         TEST(what_comes_late_counts_for_no_rule),
         TEST(finished_trials_keep_their_whole_curve),
+        TEST(steps_out_of_order_survive_a_restart),
         TEST(nothing_resumes_without_a_checkpoint_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
