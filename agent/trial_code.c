@@ -253,7 +253,9 @@ static void report_files(struct trial *trial, const char *digest)
 void trial_code_report(struct trial *trial)
 {
     const struct trial_code *code = &trial->code;
-    if (code->needs_check || json_object_size(code->files) == 0) {
+    /* Older coordinators send no time, and would show the list of files as tags. */
+    bool is_understood = trial->sweep->created_ms != 0;
+    if (!is_understood || code->needs_check || json_object_size(code->files) == 0) {
         return;
     }
     AUTO_FREE char *digest = mem_printf("%016llx", (unsigned long long)code->digest);
