@@ -81,9 +81,10 @@ struct attempt {
     uint64_t seq;          /* entries up to here are recorded */
     uint64_t log_bytes;    /* log bytes up to here are recorded */
     uint64_t gpu_mask;
-    bool has_shared_gpu; /* with another attempt, at any time */
-    bool has_whole_gpu;  /* although its file may ask for a fraction */
-    int64_t stop_step;   /* at which a rule stopped it */
+    bool has_uncollected; /* not recorded: a collected report had to wait */
+    bool has_shared_gpu;  /* with another attempt, at any time */
+    bool has_whole_gpu;   /* although its file may ask for a fraction */
+    int64_t stop_step;    /* at which a rule stopped it */
     struct advice advice;
     struct reducer seen;  /* of the objective … */
     struct reducer *more; /* … and of what else the sweep gathers; owned */

@@ -113,6 +113,7 @@ static bool admit_collected(struct engine *engine,
 {
     bool is_new = report->first_seq + report_entries(report) > attempt->seq + 1;
     if (!is_new || must_wait(attempt, report)) {
+        attempt->has_uncollected |= is_new;
         struct message message = {
             .kind = TO_AGENT_ACK,
             .as.ack = { .key = report->key, .seq = attempt->seq, .resend = is_new }
@@ -279,6 +280,21 @@ static bool may_be_suspended(const struct engine *engine, const struct agent *ag
     return false;
 }
 
+/* Several scans of the collector. */
+#define COLLECT_WAIT_MS 5000
+
+/* Results that it left in a shared directory were not taken while it was connected. */
+static bool kept_collector_waiting(const struct agent *agent)
+{
+    LIST_FOREACH (node, &agent->attempts) {
+        if (agent->peer != 0
+            && container_of(node, struct attempt, agent_node)->has_uncollected) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void engine_expire_leases(struct engine *engine, struct effects *effects)
 {
     struct heap_node *node = heap_min(&engine->leases);
@@ -290,6 +306,10 @@ void engine_expire_leases(struct engine *engine, struct effects *effects)
         } else if (agent->only_sweep != 0 && agent->peer != 0) {
             engine_expect(engine,
                           agent); /* a study's client is silent while it works */
+        } else if (kept_collector_waiting(agent)) {
+            agent_forget_peer(engine, agent);
+            heap_update(&engine->leases, node,
+                        mono_add_ms(engine->now, COLLECT_WAIT_MS).ns);
         } else if (may_be_suspended(engine, agent)) {
             agent_forget_peer(engine, agent);
             heap_update(&engine->leases, node,

@@ -93,6 +93,10 @@ find_offer(const struct engine *engine, const struct trial *trial, enum gpu_need
             agent_open_gpus(agent, resources->gpus, trial_failed_gpus(trial, agent));
         among &= ~agent->gpus_reserved
                  & ~(need == GPU_FREE ? gpus_too_full(agent, trial) : 0);
+        /* The GPUs that it has moved away from may be free because they are broken. */
+        if (need == GPU_FREE && trial->moves > 0) {
+            among &= ~trial_failed_gpus(trial, agent);
+        }
         if (gpus_in(among) < resources->gpus) {
             continue;
         }

@@ -35,8 +35,15 @@ uint32_t gpus_in(uint64_t mask)
     return n;
 }
 
+/* A trial beyond the budget must not hold up the repeats that would end the sweep. */
 static struct trial *queue_head(const struct sweep *sweep)
 {
+    LIST_FOREACH (link, &sweep->queue) {
+        struct trial *trial = container_of(link, struct trial, queue_node);
+        if (trial_is_in_budget(trial)) {
+            return trial;
+        }
+    }
     struct list_node *node = list_first(&sweep->queue);
     ASSERT(node != NULL);
     return container_of(node, struct trial, queue_node);

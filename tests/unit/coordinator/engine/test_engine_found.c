@@ -163,6 +163,54 @@ static void test_collected_end_is_acknowledged_to_the_agent_too(void **state)
     rig_fini(&rig);
 }
 
+static void test_a_restarted_agent_falls_silent_before_its_result(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    const struct held_attempt held = {
+        .key = key(1, 1, 1), .started = true, .ended = true, .next_seq = 4, .boot = 1
+    };
+    init_with_collector(&rig);
+    rig_hello_held(&rig, 2, "a", 2, 1, &held, 1);
+    rig_whole(&rig, COLLECTOR, held.key, "acc", 1.0);
+    rig_advance(&rig, RIG_LEASE_MS + 1);
+    rig_hello(&rig, 3, "b", 1, 4);
+    rig_whole(&rig, COLLECTOR, held.key, "acc", 1.0);
+    assert_int_equal(engine_trial(rig.engine, held.key)->state, TRIAL_FINISHED);
+    assert_int_equal(engine_trial(rig.engine, held.key)->attempts, 1);
+    rig_fini(&rig);
+}
+
+static void test_a_trial_beyond_the_budget_blocks_no_repeat(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    const char *edited = "sweep: 1\nname: ten\ncommand: 'echo {n}'\n"
+                         "objective: {metric: acc, goal: max}\n"
+                         "space: {n: {int: [0, 100000]}}\nbudget: {trials: 1}\n"
+                         "repeats: 2\nrun: {resources: {cpus: 2}}\n";
+    rig_init(&rig);
+    rig_hello(&rig, 1, "a", 1, 2);
+    rig_submit(&rig, SWEEP_10 "repeats: 2\n");
+    rig_step(&rig, (struct event){
+                       .kind = EV_STEER,
+                       .token = 1,
+                       .as.steer = { .verb = STEER_EDIT,
+                                     .sweep = "ten",
+                                     .cause = "edited",
+                                     .edit = { .text = edited, .source = "s" } } });
+    assert_int_equal(rig.reply_code, ERR_OK);
+    rig_steer(&rig, STEER_PAUSE, "ten");
+    rig_whole(&rig, 1, key(1, 0, 1), "acc", 1.0);
+    rig_ended(&rig, 1, key(1, 1, 1), 1, END_PREEMPTED);
+    const struct trial *beyond = engine_trial(rig.engine, key(1, 1, 1));
+    assert_ptr_equal(list_first(&beyond->sweep->queue), &beyond->queue_node);
+    rig_clear(&rig);
+    rig_steer(&rig, STEER_RESUME, "ten");
+    assert_int_equal(rig_count(&rig, TO_AGENT_ASSIGN), 1);
+    rig_fini(&rig);
+}
+
 /* Attempts that never start cost no retry, but there is an end to them: agents know no
  * larger numbers. */
 static void test_attempts_are_bounded(void **state)
@@ -190,6 +238,8 @@ int main(void)
         TEST(test_what_waited_and_began_takes_its_room),
         TEST(test_collected_start_takes_a_slot),
         TEST(test_collected_end_is_acknowledged_to_the_agent_too),
+        TEST(test_a_restarted_agent_falls_silent_before_its_result),
+        TEST(test_a_trial_beyond_the_budget_blocks_no_repeat),
         TEST(test_attempts_are_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
