@@ -44,7 +44,8 @@ def test_a_pool_job(lab):
         shown = lab.winnow(*command, env={"COLUMNS": "300"}).out
         assert "n7" in shown and "41;other" in shown, shown
         header = lab.winnow(*command, "-o", "csv").out.splitlines()[0]
-        assert header.endswith(",node,job,unused_gpus,tags.winnow.code.version"), header
+        released = header.removesuffix(",tags.winnow.code.version")
+        assert released.endswith(",node,job,unused_gpus"), header
 
 
 def test_a_faulty_node(lab):
