@@ -142,8 +142,8 @@ static enum err_code admit_file(struct upload *upload, struct err *err)
     const struct trial_file *file = found.items.len > 0 ? &found.items.ptr[0] : NULL;
     bool is_staged = file != NULL && hash_is_provisional(file->hash);
     struct stat status;
-    bool is_in_home =
-        is_staged && lstat(file->staged_path, &status) == 0 && S_ISREG(status.st_mode);
+    const char *path = is_staged ? file->staged_path : "";
+    bool is_in_home = is_staged && lstat(path, &status) == 0 && S_ISREG(status.st_mode);
     if (is_staged
         && (is_in_home ? (uint64_t)status.st_size : upload->size) != file->size) {
         err_set(err, ERR_STATE, "a file was changed or removed after its trial ended");
@@ -155,8 +155,7 @@ static enum err_code admit_file(struct upload *upload, struct err *err)
         report_on(upload, file, (struct ev_files){ .shortage = shortage });
         return ERR_FULL;
     }
-    if (shortage > 0
-        || (is_in_home && move_into_store(upload, file->staged_path, err) != ERR_OK)) {
+    if (shortage > 0 || (is_in_home && move_into_store(upload, path, err) != ERR_OK)) {
         return refuse_file(upload, file, err);
     }
     if (is_staged) {
