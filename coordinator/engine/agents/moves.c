@@ -405,7 +405,11 @@ void place_review(struct engine *engine, struct place *place)
         for (size_t i = 0; i < place->agents.len; i++) {
             agent_reindex(place->agents.ptr[i]);
         }
-        engine_mark_all_dirty(engine);
+        /* An assignment can end a lost attempt and so get here, while the scheduler
+         * uses the queues that engine_mark_all_dirty would discard. */
+        for (size_t i = 0; i < engine->active.len; i++) {
+            sweep_mark_dirty(engine, engine->active.ptr[i]);
+        }
     }
 }
 
