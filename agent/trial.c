@@ -27,6 +27,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "core/cause.h"
+#include "core/spec/spec_seeds.h"
 #include "core/spec/sweep_spec.h"
 
 /* A program that succeeds faster has hardly handled a signal, and checking the job for
@@ -459,6 +460,9 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     AUTO_FREE char *work_dir = project_workdir(&spec->project, root);
     AUTO_FREE char *token = tracking_token(trial->agent->tracking, trial->name);
     struct trial_words words = { .spec = spec,
+                                 .seed = start->has_seed
+                                             ? start->seed
+                                             : spec_run_seed(spec, trial->key.trial),
                                  .sweep_id = trial->sweep->sweep_id,
                                  .experiment = trial->sweep->experiment,
                                  .experiment_id = trial->sweep->experiment_id,

@@ -25,7 +25,6 @@
 #include "core/spec/point.h"
 #include "core/spec/python_command.h"
 #include "core/spec/spec_reproduce.h"
-#include "core/spec/spec_seeds.h"
 #include "core/spec/sweep_spec.h"
 #include "core/value.h"
 
@@ -437,7 +436,7 @@ static void add_env(struct trial_launch *launch,
         run_of_number(spec_number_for_program(words->spec, words->key.trial));
     add_number(launch, "WINNOW_TRIAL", of.trial);
     add_number(launch, "WINNOW_REPEAT", of.run);
-    add_number(launch, "WINNOW_SEED", spec_run_seed(words->spec, words->key.trial));
+    add_number(launch, "WINNOW_SEED", words->seed);
     add_number(launch, HELPER_ENV_ATTEMPT, words->key.attempt);
     add_nodes(launch, env->nodes, words->spec->run.resources.nodes);
     add_threads(launch, env->threads_said, words->cpus);
@@ -465,7 +464,7 @@ struct command_setting trial_words_setting(const struct trial_words *words)
 {
     return (struct command_setting){
         .folder = words->work_dir,
-        .seed = spec_run_seed(words->spec, words->key.trial),
+        .seed = words->seed,
         .number = spec_number_for_program(words->spec, words->key.trial),
         .attempt = words->key.attempt,
         .run_id = words->run_id->hex,

@@ -62,6 +62,7 @@ struct trial_words {
     const char *experiment; /* its name; NULL: the sweep file names none */
     const char *experiment_id;
     struct attempt_key key;
+    uint32_t seed;
     const struct run_id *run_id;
     const char *tracking_token; /* MLFLOW_TRACKING_TOKEN */
     const double *x;

@@ -150,6 +150,8 @@ struct msg_assign {
     bool prefetch;
     bool fresh; /* empty its checkpoint directory first */
     uint32_t revision;
+    bool has_seed; /* else the sweep file gives it (spec_run_seed) */
+    uint32_t seed;
 };
 
 struct msg_stop {

@@ -17,7 +17,7 @@ void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics)
     row = stmt_of(db, SQL_REPEATED_METRICS, run);
     while (stmt_next(row)) {
         double values[RUNS_MAX] = { col_f64(row, 1) };
-        size_t len = 1;
+        size_t len = col_u32(row, 3);
         struct stmt *repeat = stmt_of(db, SQL_METRIC_OF_REPEATS, run);
         bind_i64(repeat, col_i64(row, 2));
         while (len < RUNS_MAX && stmt_next(repeat)) {

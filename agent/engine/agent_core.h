@@ -389,7 +389,9 @@ struct agent_fx_start {
     const struct cpu_set *bound; /* and may run on; NULL: on any; borrowed as x */
     uint32_t revision;
     int64_t grace_ms;
-    bool fresh; /* with an empty checkpoint folder */
+    bool fresh;    /* with an empty checkpoint folder */
+    bool has_seed; /* as in msg_assign */
+    uint32_t seed;
 };
 
 struct agent_fx_log_send {

@@ -147,7 +147,9 @@ struct attempt {
     bool is_bound;         /* to those CPUs: */
     struct cpu_set bound;  /* taken from core.cpus */
     bool fresh;            /* starts with an empty checkpoint folder */
-    bool drop_checkpoint;  /* the coordinator does not need the folder here any more */
+    bool has_seed;         /* as in msg_assign */
+    uint32_t seed;
+    bool drop_checkpoint; /* the coordinator does not need the folder here any more */
     enum attempt_stop stop;
     char *stop_cause;
     char *advice;         /* why the pruner advises it to stop; NULL: it does not */

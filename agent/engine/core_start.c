@@ -111,7 +111,9 @@ void start_ask(struct agent_core *core, const struct attempt *attempt)
                                  .bound = attempt->is_bound ? &attempt->bound : NULL,
                                  .revision = attempt->revision,
                                  .grace_ms = attempt->grace_ms,
-                                 .fresh = attempt->fresh };
+                                 .fresh = attempt->fresh,
+                                 .has_seed = attempt->has_seed,
+                                 .seed = attempt->seed };
 }
 
 void attempt_launch(struct agent_core *core,
@@ -360,6 +362,8 @@ void on_assign(struct agent_core *core, const struct msg_assign *ev)
     attempt->gpu_mask = ev->gpu_mask;
     attempt->prefetch = ev->prefetch;
     attempt->fresh = ev->fresh;
+    attempt->has_seed = ev->has_seed;
+    attempt->seed = ev->seed;
     attempt->revision = ev->revision;
     if (core->shutdown != SHUTDOWN_NOT) {
         attempt_end_early(core, attempt, END_PREEMPTED,

@@ -6,6 +6,7 @@
 #include "cli/io/output.h"
 #include "core/gpu_share.h"
 #include "core/project_tags.h"
+#include "core/seed_tags.h"
 #include "core/tracking/tracking.h"
 #include "core/work_files.h"
 
@@ -41,16 +42,24 @@ static const struct {
 };
 
 /* These were added to runs, in whichever list or export they appear. */
-static const char *const added_tags[] = {
-    "tags." TAG_FILES_WRITTEN,        "tags." TAG_FILES_DISCARDED,
-    "tags." TAG_FILES_SHARED,         "tags." TAG_FILES_OUTDATED_AGENT,
-    "tags.winnow.project.changed",    "tags.winnow.step.uncached",
-    "tags.winnow.project.changed_at", "tags." TAG_FILES_REPEATED,
-    "tags." TAG_FILES_REUSABLE,       "tags." TAG_FILES_STAGED,
-    "tags." TAG_FILES_TRIMMED,        "tags." TAG_FILES_REPLACED,
-    "tags." TAG_FILES_LINKED,         "tags." TAG_GPUS_UNASSIGNED,
-    "tags." TAG_GPUS_FRACTION,        "tags." TAG_CODE_VERSION
-};
+static const char *const added_tags[] = { "tags." TAG_FILES_WRITTEN,
+                                          "tags." TAG_FILES_DISCARDED,
+                                          "tags." TAG_FILES_SHARED,
+                                          "tags." TAG_FILES_OUTDATED_AGENT,
+                                          "tags.winnow.project.changed",
+                                          "tags.winnow.step.uncached",
+                                          "tags.winnow.project.changed_at",
+                                          "tags." TAG_FILES_REPEATED,
+                                          "tags." TAG_FILES_REUSABLE,
+                                          "tags." TAG_FILES_STAGED,
+                                          "tags." TAG_FILES_TRIMMED,
+                                          "tags." TAG_FILES_REPLACED,
+                                          "tags." TAG_FILES_LINKED,
+                                          "tags." TAG_GPUS_UNASSIGNED,
+                                          "tags." TAG_GPUS_FRACTION,
+                                          "tags." TAG_CODE_VERSION,
+                                          "tags." TAG_SEED,
+                                          "tags." TAG_SEED_REMOVED };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs
  * may have had the same columns, which then stay. */

@@ -20,6 +20,7 @@
 #include "client/project/project_send.h"
 #include "client/reports/run_diff.h"
 #include "core/record.h"
+#include "core/seed_tags.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "core/suggest/suggest.h"
@@ -156,6 +157,7 @@ make_text(const struct reproduction *repro, char **text_out, struct err *err)
         .name = json_text(repro->sweep, "name"),
         .number = number_of(repro->trial),
         .run_id = json_text(repro->trial, "run_id"),
+        .seed = json_str(json_object_get(repro->trial, "tags"), TAG_SEED),
         .point = point,
     };
     return spec_reproduce_text(&of, text_out, err);

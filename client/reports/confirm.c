@@ -21,6 +21,9 @@ static bool read_finalist(struct finalist *finalist)
     finalist->first = json_num(finalist->trial, "value");
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *run = json_array_get(list, i);
+        if (i > 0 && json_flag(run, "removed")) {
+            continue;
+        }
         const char *state = json_text(run, "state");
         bool finished = strcmp(state, "finished") == 0;
         double value = (double)NAN;
@@ -94,7 +97,8 @@ static enum err_code read_misses(struct look *look,
     for (size_t i = 1; i < json_array_size(list) && spec->constraints_len > 0; i++) {
         const json_t *run = json_array_get(list, i);
         AUTO_JSON json_t *shown = NULL;
-        if (strcmp(json_text(run, "state"), "finished") != 0) {
+        if (strcmp(json_text(run, "state"), "finished") != 0
+            || json_flag(run, "removed")) {
             continue;
         }
         enum err_code code =

@@ -243,6 +243,7 @@ struct trial {
                           revision; 0: it does */
     uint32_t ran_as;   /* the revision of the sweep's file that its newest attempt got;
                           0: none was given out */
+    uint32_t seed;     /* see apply/seeds.h */
     enum trial_state state;
     uint16_t retries[RETRY_CAUSE_NR]; /* attempts that ended so and counted */
     bool has_value;
@@ -254,6 +255,7 @@ struct trial {
     bool replaced;     /* it was cancelled when its grid was edited, so a new trial gets
                           its point */
     bool lacked_space; /* one of its attempts failed on a full disk */
+    bool is_extra;     /* it was created when its trial had all seeds of the file */
     bool takes_edits;  /* a repeat of `winnow confirm --current` */
     bool stopped_alone; /* a user cancelled its newest attempt */
     bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
@@ -453,6 +455,7 @@ struct sweep {
     } model;            /* see engine_model.c */
     /* not recorded: */
     uint32_t moves_waiting;  /* failed trials that wait for a second node */
+    bool has_moved_seeds;    /* see run_seed_has_moved */
     bool has_failed_repeats; /* see engine_conclude_trials */
     enum pause_state pause;  /* see engine_check_failures */
     bool registering;        /* FX_REGISTER is out */

@@ -108,6 +108,13 @@ uint32_t spec_run_seed(const struct sweep_spec *spec, uint32_t number)
     return seed;
 }
 
+uint32_t seed_from_tag(const char *tag, uint32_t usual)
+{
+    uint64_t seed = 0;
+    return tag != NULL && num_parse_u64(str_from(tag), &seed) == ERR_OK ? (uint32_t)seed
+                                                                        : usual;
+}
+
 uint32_t spec_text_run_seed(const char *text, uint32_t number, bool *listed_out)
 {
     AUTO_YAML struct yaml_node *root = NULL;

@@ -64,7 +64,8 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
                                       run_of_number(of->number).trial);
     AUTO_FREE char *points = mem_printf("[%s]", of->point);
     bool listed = false;
-    uint32_t seed = spec_text_run_seed(of->text, of->number, &listed);
+    uint32_t seed =
+        seed_from_tag(of->seed, spec_text_run_seed(of->text, of->number, &listed));
     AUTO_FREE char *search = mem_printf("{sampler: random, seed: %" PRIu32 "}", seed);
     AUTO_FREE char *number = original_number(of);
     const struct {
@@ -82,7 +83,8 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     for (size_t i = 0; i < ARRAY_LEN(changes) && code == ERR_OK; i++) {
         code = spec_text_replace(&text, changes[i].key, changes[i].value, err);
     }
-    if (code == ERR_OK && listed && run_of_number(of->number).run > 1) {
+    if (code == ERR_OK && listed
+        && (run_of_number(of->number).run > 1 || of->seed != NULL)) {
         AUTO_FREE char *seeds = mem_printf("[%" PRIu32 "]", seed);
         code = spec_text_replace(&text, "repeats.seeds", seeds, err);
     }

@@ -10,6 +10,7 @@ struct spec_reproduce {
     const char *name;   /* of its sweep */
     uint32_t number;    /* core/repeat.h: also of a further run */
     const char *run_id; /* of the trial */
+    const char *seed;   /* its TAG_SEED; NULL: it has none */
     const char *point;  /* its parameters as one mapping of YAML */
 };
 

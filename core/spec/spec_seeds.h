@@ -13,4 +13,7 @@ uint32_t spec_run_seed(const struct sweep_spec *spec, uint32_t number);
 /* The same for a file that was accepted before, and whether it lists its seeds. */
 uint32_t spec_text_run_seed(const char *text, uint32_t number, bool *listed_out);
 
+/* The value of a TAG_SEED, or `usual` if that is NULL. */
+uint32_t seed_from_tag(const char *tag, uint32_t usual);
+
 #endif

@@ -56,6 +56,8 @@ enum err_code wire_pack_assign(const struct msg_assign *assign,
     body.n_params = assign->x_len;
     body.gpus = gpus;
     body.n_gpus = wire_gpus_write(assign->gpu_mask, gpus);
+    body.has_seed = assign->has_seed;
+    body.seed = assign->seed;
     WIRE_WRITE(ASSIGN_FIELDS, &body, assign);
     return codec_pack(&env, data_out, len_out, err);
 }
@@ -63,7 +65,10 @@ enum err_code wire_pack_assign(const struct msg_assign *assign,
 enum err_code
 wire_read_assign(const Winnow__Assign *from, struct msg_assign *out, struct err *err)
 {
-    *out = (struct msg_assign){ .x = from->params, .x_len = from->n_params };
+    *out = (struct msg_assign){ .x = from->params,
+                                .x_len = from->n_params,
+                                .has_seed = from->has_seed != 0,
+                                .seed = from->seed };
     WIRE_READ(ASSIGN_FIELDS, out, from);
     enum err_code code = wire_gpus_read(from->gpus, from->n_gpus, &out->gpu_mask, err);
     if (code != ERR_OK) {

@@ -229,6 +229,9 @@ static struct repeats read_repeats(const struct inquiry *inquiry, size_t row)
         stmt_of(&inquiry->reader->db, SQL_RUNS_OF_TRIAL, inquiry->columns->runs[row]);
     /* Repeats store only the sweep's own objective. */
     while (inquiry->subject->members == NULL && stmt_next(run)) {
+        if (col_i64(run, 5) == 0) {
+            continue; /* its seed was removed */
+        }
         bool finished = col_u32(run, 1) == TRIAL_FINISHED;
         if (finished && isfinite(col_f64(run, 2)) && len < RUNS_MAX) {
             values[len++] = col_f64(run, 2);

@@ -415,6 +415,9 @@ static void put_runs(struct store_reader *reader, json_t *trial, uint64_t run)
         }
         put_col_uuid(one, "run_id", row, 3);
         put_col_text(one, "cause", row, 4);
+        if (col_i64(row, 5) == 0) {
+            json_put_bool(one, "removed", true);
+        }
     }
 }
 

@@ -49,9 +49,9 @@ static double result_of_run(const struct subject *subject, uint64_t run, int64_t
 double reports_result(const struct subject *subject, uint64_t run, int64_t key)
 {
     const struct repeat_rules mean = { .most = RUNS_MAX };
-    double values[RUNS_MAX] = { result_of_run(subject, run, key) };
-    size_t len = 1;
-    struct stmt *row = stmt_of(&subject->reader->db, SQL_FINISHED_REPEATS, run);
+    double values[RUNS_MAX] = { 0 };
+    size_t len = 0;
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_AVERAGED_RUNS, run);
     while (len < RUNS_MAX && stmt_next(row)) {
         values[len++] = result_of_run(subject, col_u64(row, 0), key);
     }

@@ -6,6 +6,7 @@
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "core/config/config.h"
+#include "core/seed_tags.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_config.h"
@@ -174,6 +175,7 @@ static enum err_code put_line(json_t *trial,
                               const struct sweep_spec *spec,
                               const double *x,
                               const char *directory,
+                              const char *seed_tag,
                               struct err *err)
 {
     AUTO_JSON json_t *paths = json_array(); /* owns the strings of `inputs` */
@@ -198,7 +200,8 @@ static enum err_code put_line(json_t *trial,
     bool in_copy = config != NULL && spec->project.needs_copy;
     struct line line = { .spec = spec, .x = x, .dir = dir };
     line.setting =
-        (struct command_setting){ .seed = spec_run_seed(spec, number),
+        (struct command_setting){ .seed = seed_from_tag(seed_tag,
+                                                        spec_run_seed(spec, number)),
                                   .number = spec_number_for_program(spec, number),
                                   .attempt = 1,
                                   .run_id = json_text(trial, "run_id"),
@@ -252,10 +255,14 @@ void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
                       typed_value(col_i64(row, 1), col_text(row, 2)));
         }
     }
+    row = stmt_of(&reader->db, SQL_TAG_ONE, run);
+    bind_text(row, TAG_SEED);
+    AUTO_FREE char *seed_tag = stmt_next(row) ? mem_strdup(col_text(row, 0)) : NULL;
+    stmt_end(row);
     AUTO_FREE double *x = mem_alloc_array(spec->space->len + 1, sizeof *x);
     struct err err = { 0 };
     if (point_from_json(spec->space, params, x, &err) != ERR_OK
-        || put_line(trial, spec, x, directory, &err) != ERR_OK) {
+        || put_line(trial, spec, x, directory, seed_tag, &err) != ERR_OK) {
         json_put(trial, "no_command", json_utf8(err.msg));
     }
 }

@@ -35,10 +35,11 @@ confirmed_list confirmed_read(struct db *db, uint64_t sweep_run)
     bind_i64(row, usual_runs);
     for (bool more = stmt_next(row); more;) {
         struct confirmed one = { .trial = col_u32(row, 0) };
+        uint32_t own_runs = col_u32(row, 2);
         for (; more && col_u32(row, 0) == one.trial; more = stmt_next(row)) {
             confirmed_add(&one, sign * col_f64(row, 1));
         }
-        if (one.len + one.failed >= usual_runs) {
+        if (own_runs + one.len + one.failed > usual_runs) {
             vec_push(&all, one);
         }
     }

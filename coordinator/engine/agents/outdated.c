@@ -148,6 +148,10 @@ static struct agent_need file_needs(const struct sweep_spec *spec)
 struct agent_need outdated_needs(const struct sweep *sweep)
 {
     struct agent_need most = { .rules = 0 };
+    if (sweep->has_moved_seeds) {
+        most =
+            (struct agent_need){ 9, "sweeps whose seeds were replaced or reordered" };
+    }
     for (size_t i = sweep->revisions.len; i > 0; i--) {
         struct agent_need need = file_needs(sweep->revisions.ptr[i - 1]->runs_as->spec);
         most = need.rules > most.rules ? need : most;

@@ -122,12 +122,6 @@ bool sweep_gathers(const struct sweep *sweep, const struct sweep_spec *spec);
 const struct revision *sweep_newest(const struct sweep *sweep);
 /* The file with which the trial's next attempt runs. */
 const struct revision *trial_file(const struct trial *trial);
-/* Which of the two a repeat gets, if its trial's first run had `first`. */
-const struct revision *revision_of_repeat(const struct revision *first,
-                                          const struct revision *newest,
-                                          bool takes_edits);
-/* Sets `program` and `program_keys` of the revision that would follow the newest. */
-void revision_set_program(const struct sweep *sweep, struct revision *next);
 void sweep_free_revisions(struct sweep *sweep);
 /* Whether the command or code has changed since its newest attempt was assigned. */
 bool trial_ran_old_program(const struct trial *trial);

@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
@@ -143,6 +144,9 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     standby_set(standby, trial->number, -1);
     if (trial->has_value) {
         trial_goes_on(trial);
+    }
+    if (trial->of == NULL && trial->joined == NULL) { /* a checkpoint keeps its seed */
+        trial->seed = seed_in_file(trial, attempt->revision->spec, 1);
     }
     if (assigned->checkpoint) {
         trial->joined = trial->joined != NULL ? trial->joined : joined_create(more);

@@ -18,6 +18,7 @@
 #include "base/num.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply_internal.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
@@ -56,9 +57,9 @@ const struct revision *sweep_newest(const struct sweep *sweep)
 
 /* The runs of a trial are averaged, so all must be of one program. But a fix must reach
  * the repeats of a frozen sweep, as it does those that run in the directory. */
-const struct revision *revision_of_repeat(const struct revision *first,
-                                          const struct revision *newest,
-                                          bool takes_edits)
+static const struct revision *revision_of_repeat(const struct revision *first,
+                                                 const struct revision *newest,
+                                                 bool takes_edits)
 {
     if (takes_edits && (first->spec->project.freeze || newest->spec->project.freeze)) {
         return first->program_keys == newest->program_keys ? newest : first;
@@ -74,7 +75,7 @@ const struct revision *trial_file(const struct trial *trial)
     }
 
     const struct revision *first = trial->sweep->revisions.ptr[trial->of->ran_as - 1];
-    bool confirms = run_of_number(trial->number).run > trial->sweep->spec->repeats.most;
+    bool confirms = !file_has_seed(trial, trial->sweep->spec, trial->seed);
     return revision_of_repeat(first, file, !confirms || trial->takes_edits);
 }
 
@@ -109,7 +110,7 @@ static bool same_program_keys(const struct revision *a, const struct revision *b
     return true;
 }
 
-void revision_set_program(const struct sweep *sweep, struct revision *next)
+static void revision_set_program(const struct sweep *sweep, struct revision *next)
 {
     const struct revision *last = sweep->revisions.len > 0 ? sweep_newest(sweep) : NULL;
     next->program = next->program_keys = (uint32_t)sweep->revisions.len + 1;
@@ -447,6 +448,7 @@ static enum err_code apply_edited(const struct engine *engine,
         return ERR_OK;
     }
     unprepared_forget(sweep);
+    sweep_find_moved_seeds(sweep);
     if (spec->repeats.most != before->repeats.most) {
         sweep_rank_confirmed(sweep);
     }

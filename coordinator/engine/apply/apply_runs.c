@@ -8,6 +8,7 @@
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/apply_internal.h"
+#include "coordinator/engine/apply/seeds.h"
 
 /* Saves the results of the trial's first run. */
 static void keep_first(struct runs *runs, const struct trial *trial)
@@ -54,6 +55,7 @@ enum err_code apply_run_created(const struct sweep *sweep,
     run->run_key = record->run_key;
     run->state = TRIAL_QUEUED;
     run->retried = created->by_user;
+    repeat_choose_seed(run);
     memcpy(run->x, trial->x, bytes);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&runs_of(trial)->more, run);
@@ -85,6 +87,9 @@ static bool read_confirmed(const struct trial *trial, struct confirmed *out)
     *out = (struct confirmed){ .trial = trial->number };
     for (size_t i = 0; i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
+        if (!run_counts(run, spec)) {
+            continue;
+        }
         if (run->state == TRIAL_FINISHED) {
             confirmed_add(out, objective_loss(&spec->objective, run->value));
         } else if (run->state == TRIAL_FAILED) {
@@ -92,7 +97,7 @@ static bool read_confirmed(const struct trial *trial, struct confirmed *out)
         }
     }
     return trial->state == TRIAL_FINISHED && !trial->excluded
-           && out->len + out->failed >= spec->repeats.most;
+           && out->len + out->failed + run_counts(trial, spec) > spec->repeats.most;
 }
 
 void sweep_rank_confirmed(struct sweep *sweep)
@@ -130,6 +135,8 @@ apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct er
 {
     if (trial->state != TRIAL_FINISHED) {
         run_noise_add(&trial->sweep->noise, &to->runs);
+    } else {
+        (void)runs_of(trial); /* the seed of its only run may have been removed */
     }
     enum err_code code = trial_move(trial, to->state, err);
     if (code == ERR_OK) {

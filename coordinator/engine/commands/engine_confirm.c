@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/commands/commands.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
@@ -16,8 +17,9 @@ static uint32_t further_runs(const struct trial *trial)
 {
     uint32_t runs = 0;
     for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
-        enum trial_state state = trial->runs->more.ptr[i]->state;
-        runs += state != TRIAL_FAILED && state != TRIAL_CANCELLED ? 1 : 0;
+        const struct trial *run = trial->runs->more.ptr[i];
+        runs += run->state != TRIAL_FAILED && run->state != TRIAL_CANCELLED
+                && run_counts(run, trial->sweep->spec);
     }
     return runs;
 }

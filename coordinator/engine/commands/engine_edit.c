@@ -187,11 +187,9 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
     if (edit->change.kind == CHANGE_FIXED) {
         return refuse_key(edit->change.key, edit->change.reason, err);
     }
-    struct revision next = { .spec = edit->spec, .project = unconst(edit->project) };
-    revision_set_program(edit->sweep, &next);
     enum err_code code = check_data(edit, err);
     code = code == ERR_OK ? check_objectives(edit, err) : code;
-    code = code == ERR_OK ? sweep_check_seeds(edit->sweep, &next, err) : code;
+    code = code == ERR_OK ? sweep_check_seeds(edit->sweep, edit->spec, err) : code;
     return code == ERR_OK ? check_grid(edit, err) : code;
 }
 
@@ -438,7 +436,7 @@ static void apply_edit(struct engine *engine,
             mem_printf("edited, revision %zu", sweep->revisions.len);
         reopen(engine, sweep, cause, effects);
     }
-    engine_add_missing_runs(engine, sweep, edit->was, effects);
+    engine_follow_seeds(engine, sweep, edit->was, effects);
     if (new_guess) {
         engine_queue_guess(engine, sweep, effects);
     }
@@ -710,8 +708,12 @@ struct file_facts engine_file_facts(const struct engine *engine,
         .has_work = runs_again(engine, &edit, true),
         .lowers_budget = may_end_earlier(&edit.was->budget, &spec->budget),
     };
+    bool edits_seeds =
+        spec->seeds_len != edit.was->seeds_len
+        || memcmp(spec->seeds, edit.was->seeds, spec->seeds_len * sizeof *spec->seeds)
+               != 0;
     facts.extends =
-        edit.adds_runs
+        edit.adds_runs || edits_seeds
             ? facts.change <= CHANGE_REPEATS && check_changes(&edit, NULL) == ERR_OK
             : facts.change <= CHANGE_OPERATION && edit.budget && facts.has_work;
     facts.is_refused =

@@ -5,6 +5,7 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
@@ -74,7 +75,10 @@ void engine_on_reproduce(struct engine *engine,
     struct run_id run = run_id_of_trial(&sweep->run_id, trial->number);
     AUTO_FREE char *original = NULL;
     enum err_code code = print_trial(trial, file, &original, &point, &err);
+    AUTO_FREE char *seed =
+        run_seed_has_moved(trial, file) ? mem_printf("%u", trial->seed) : NULL;
     struct spec_reproduce again = { .text = original,
+                                    .seed = seed,
                                     .name = sweep->spec->name,
                                     .number = trial->number,
                                     .run_id = run.hex,

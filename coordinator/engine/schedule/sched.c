@@ -26,6 +26,7 @@
 #include "base/minmax.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/spec/guess.h"
@@ -170,16 +171,19 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
     const struct revision *revision = attempt->revision;
     bool fresh = attempt->fresh || has_no_checkpoint(trial);
     send_sweep(attempt->agent, sweep, revision, effects);
-    struct message message = { .kind = TO_AGENT_ASSIGN,
-                               .as.assign = { .key = attempt_key_of(attempt),
-                                              .run_id = run_id_of_trial(&sweep->run_id,
-                                                                        trial->number),
-                                              .x = attempt->x,
-                                              .x_len = revision->spec->space->len,
-                                              .gpu_mask = attempt->gpu_mask,
-                                              .prefetch = attempt->prefetch,
-                                              .fresh = fresh,
-                                              .revision = revision->number } };
+    struct message message = {
+        .kind = TO_AGENT_ASSIGN,
+        .as.assign = { .key = attempt_key_of(attempt),
+                       .run_id = run_id_of_trial(&sweep->run_id, trial->number),
+                       .x = attempt->x,
+                       .x_len = revision->spec->space->len,
+                       .gpu_mask = attempt->gpu_mask,
+                       .prefetch = attempt->prefetch,
+                       .fresh = fresh,
+                       .has_seed = run_seed_has_moved(trial, revision),
+                       .seed = trial->seed,
+                       .revision = revision->number }
+    };
     engine_send(effects, attempt->agent->peer, message);
     engine_send_limits(attempt, effects);
 }
@@ -269,6 +273,7 @@ static void assign(struct engine *engine,
     };
     engine_emit(engine, effects, &record);
     ASSERT(trial->live != NULL);
+    engine_tag_moved_seed(engine, trial, effects);
     engine_send_assign(trial->live, effects);
     engine_warn_busy_gpu(trial->live, effects);
     engine_warn_idle_gpus(trial->live, effects);

@@ -10,19 +10,75 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
-#include "core/spec/space_map.h"
-#include "core/spec/spec_seeds.h"
+#include "core/seed_tags.h"
 
 /* ---- the runs of a trial ---- */
 
-static uint32_t count_runs(const struct trial *trial)
+static void queue(struct engine *engine,
+                  const struct trial *trial,
+                  enum trial_state state,
+                  bool by_user,
+                  const char *cause,
+                  struct effects *effects)
 {
-    return 1 + (trial->runs != NULL ? (uint32_t)trial->runs->more.len : 0);
+    struct record record = { .kind = REC_TRIAL_STATE,
+                             .key = { .sweep = trial->sweep->key,
+                                      .trial = trial->number },
+                             .run_key = trial->run_key,
+                             .cause = cause,
+                             .as.trial_state = { .state = state, .by_user = by_user } };
+    engine_emit(engine, effects, &record);
 }
 
-/* The state of a trial's runs so far. */
+static void tag_run(struct engine *engine,
+                    const struct trial *run,
+                    const char *name,
+                    const char *value,
+                    struct effects *effects)
+{
+    const struct rec_note tag = { .kind = NOTE_TAG, .name = name, .value = value };
+    struct record record = { .kind = REC_NOTES,
+                             .key = { .sweep = run->sweep->key, .trial = run->number },
+                             .run_key = run->run_key,
+                             .as.notes = { &tag, 1 } };
+    engine_emit(engine, effects, &record);
+}
+
+void engine_tag_moved_seed(struct engine *engine,
+                           const struct trial *run,
+                           struct effects *effects)
+{
+    if (run_seed_has_moved(run, run->live->revision)) {
+        AUTO_FREE char *seed = mem_printf("%u", run->seed);
+        tag_run(engine, run, TAG_SEED, seed, effects);
+    }
+}
+
+/* Tags the runs that do not count, or did not with the file `was`. */
+static void tag_removed_runs(struct engine *engine,
+                             const struct trial *trial,
+                             const struct sweep_spec *was,
+                             struct effects *effects)
+{
+    for (uint32_t i = 0; i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
+        bool counts = run_counts(run, trial->sweep->spec);
+        if (!counts || !run_counts(run, was)) {
+            tag_run(engine, run, TAG_SEED_REMOVED, counts ? "false" : "true", effects);
+        }
+    }
+}
+
+static double first_value(const struct trial *trial)
+{
+    return trial->runs != NULL ? trial->runs->first : trial->value;
+}
+
+/* The state of a trial's runs so far. Only `open` and `moving` include removed seeds.
+ */
 struct tale {
     uint32_t total;
     uint32_t open;   /* queued or running */
@@ -35,13 +91,17 @@ struct tale {
 
 static struct tale tell(const struct trial *trial)
 {
-    double values[RUNS_MAX] = { trial->runs->first };
-    size_t len = 1;
-    struct tale tale = { .total = 1 + (uint32_t)trial->runs->more.len };
-    for (size_t i = 0; i < trial->runs->more.len; i++) {
-        const struct trial *run = trial->runs->more.ptr[i];
+    double values[RUNS_MAX] = { first_value(trial) };
+    size_t len = run_counts(trial, trial->sweep->spec) ? 1 : 0;
+    struct tale tale = { .total = (uint32_t)len };
+    for (uint32_t i = 1; i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
         tale.moving += run->move_waits > 0 ? 1 : 0;
         tale.open += trial_state_is_final(run->state) ? 0 : 1;
+        if (!run_counts(run, trial->sweep->spec)) {
+            continue;
+        }
+        tale.total++;
         tale.failed += run->state == TRIAL_FAILED && run->at_fault ? 1 : 0;
         tale.failed += run->state == TRIAL_PRUNED ? 1 : 0;
         tale.pruned += run->state == TRIAL_PRUNED ? 1 : 0;
@@ -59,13 +119,14 @@ static size_t tell_results(const struct trial *trial, struct rec_result *list)
 {
     const struct sweep *sweep = trial->sweep;
     const struct sweep_spec *gathers = sweep->gathers->spec;
+    const double *first = trial->runs != NULL ? trial->runs->first_more : trial->more;
     for (size_t i = 1; i < results_len(gathers); i++) {
         const struct objective *of = results_at(gathers, i);
-        double values[RUNS_MAX] = { trial->runs->first_more[i - 1] };
-        size_t len = 1;
-        for (size_t k = 0; k < trial->runs->more.len; k++) {
-            const struct trial *run = trial->runs->more.ptr[k];
-            if (run->state == TRIAL_FINISHED) {
+        double values[RUNS_MAX] = { first[i - 1] };
+        size_t len = run_counts(trial, sweep->spec) ? 1 : 0;
+        for (uint32_t k = 1; k < trial_run_count(trial); k++) {
+            const struct trial *run = trial_run_at(trial, k);
+            if (run->state == TRIAL_FINISHED && run_counts(run, sweep->spec)) {
                 values[len++] = run->more[i - 1];
             }
         }
@@ -92,7 +153,7 @@ static const struct trial *clearly_better(const struct trial *trial,
         || !objective_better(&sweep->spec->objective, best->value, runs->value)) {
         return NULL;
     }
-    uint32_t len = best->runs != NULL ? tell(best).runs.len : 1;
+    uint32_t len = tell(best).runs.len;
     return fabs(runs->value - best->value)
                    > run_noise_margin(&sweep->noise, runs->len, len)
                ? best
@@ -109,7 +170,7 @@ lacks(const struct trial *trial, uint32_t total, const struct run_summary *runs)
         return 0;
     }
     uint32_t left = rules->most - total;
-    return rules->clear && left > total ? total : left;
+    return rules->clear && total > 0 && left > total ? total : left;
 }
 
 /* "2 of 10 runs: clearly worse than trial 3", if that is why there are no more. */
@@ -136,12 +197,13 @@ may_go_on(const struct engine *engine, const struct sweep *sweep, bool retried)
 
 bool trial_runs_again(const struct trial *trial, double value, struct strbuf *cause)
 {
-    const struct run_summary own = { .len = 1, .value = value };
+    const struct run_summary own = { .len = run_counts(trial, trial->sweep->spec),
+                                     .value = value };
     if (trial->of != NULL) {
         return false;
     }
-    print_why(trial, 1, &own, cause);
-    return lacks(trial, 1, &own) > 0;
+    print_why(trial, own.len, &own, cause);
+    return lacks(trial, own.len, &own) > 0;
 }
 
 void engine_run_again(struct engine *engine,
@@ -150,7 +212,7 @@ void engine_run_again(struct engine *engine,
                       bool by_user,
                       struct effects *effects)
 {
-    uint32_t total = count_runs(trial);
+    uint32_t total = trial_run_count(trial);
     for (uint32_t i = 1; i <= count && total + i <= RUNS_MAX; i++) {
         struct new_trial made = { .x = trial->x,
                                   .enqueued = true,
@@ -181,23 +243,28 @@ static void conclude(struct engine *engine,
     if (!had_ended && tale->failed > tale->runs.len) {
         to->state = TRIAL_FAILED;
         strbuf_addf(&why, "%u of %u runs %s", tale->failed, tale->total, failed);
-    } else if (!had_ended && cut_short) {
+    } else if (!had_ended && (cut_short || tale->runs.len == 0)) {
         to->state = TRIAL_CANCELLED;
         strbuf_addf(&why, "ended after %u of %u runs", tale->runs.len,
                     trial->sweep->spec->repeats.most);
     } else {
         to->state = TRIAL_FINISHED;
         to->runs = tale->runs;
-        to->first = trial->runs->first;
-        to->step = trial->runs->step;
+        to->first = first_value(trial);
+        to->step = trial->runs != NULL ? trial->runs->step : trial->step;
         to->results = results;
         to->results_len = tell_results(trial, results);
         print_why(trial, tale->total, &tale->runs, &why);
+        if (tale->runs.len == 0) {
+            to->runs.len = 1; /* a finished trial must have a value, here NaN */
+            strbuf_adds(&why, "no run with the current seeds has finished");
+        }
         if (tale->failed > 0) {
             strbuf_addf(&why, "%s%u of %u runs %s", why.len > 0 ? "; " : "",
                         tale->failed, tale->total, failed);
         }
     }
+    tag_removed_runs(engine, trial, trial->sweep->spec, effects);
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     engine_emit(engine, effects, &record);
     /* An unfinished trial's files stay for a retry. Later runs add no files, and must
@@ -228,8 +295,8 @@ void engine_run_over(struct engine *engine,
     }
     uint32_t more = waits ? lacks(trial, tale.total, &tale.runs) : 0;
     bool hopeless = tale.failed > tale.runs.len;
-    if (more > 0 && !hopeless && tale.cancelled == 0
-        && may_go_on(engine, trial->sweep, retried)) {
+    if (more > 0 && !hopeless && trial_run_count(trial) < RUNS_MAX
+        && tale.cancelled == 0 && may_go_on(engine, trial->sweep, retried)) {
         engine_run_again(engine, trial, more, retried, effects);
     } else {
         conclude(engine, trial, &tale, more > 0 || tale.cancelled > 0, effects);
@@ -255,130 +322,130 @@ static uint32_t missing_runs(const struct trial *trial,
                              const struct sweep_spec *was,
                              const struct sweep_spec *spec)
 {
-    uint32_t most = spec->repeats.most;
-    if (most <= was->repeats.most || most <= count_runs(trial)
-        || trial->state != TRIAL_FINISHED || trial->excluded
-        || trial->number >= RUNS_TRIALS_MAX || !trial_is_allowed(trial, spec)) {
+    if (trial->state != TRIAL_FINISHED || trial->excluded
+        || trial->number >= RUNS_TRIALS_MAX) {
         return 0;
     }
-    const struct run_summary runs = { .len = trial->runs != NULL ? tell(trial).runs.len
-                                                                 : 1,
-                                      .value = trial->value };
+    uint32_t missing = 0;
+    bool has_new_seed = false;
+    for (uint32_t i = 1; i <= spec->repeats.most; i++) {
+        uint32_t seed = seed_in_file(trial, spec, i);
+        missing += !trial_has_seed(trial, seed);
+        has_new_seed |= !file_has_seed(trial, was, seed);
+    }
+    if (missing == 0 || !trial_is_allowed(trial, spec)) {
+        return 0;
+    }
+    if (missing == spec->repeats.most) {
+        return missing; /* no run is left to judge it by */
+    }
+    const struct run_summary runs = tell(trial).runs;
     bool is_worse = spec->repeats.clear && clearly_better(trial, &runs) != NULL;
-    return is_worse ? 0 : most - count_runs(trial);
+    return !is_worse && (has_new_seed || !trial_is_allowed(trial, was)) ? missing : 0;
+}
+
+/* Whether a repeat that was cancelled is needed again, because its seed is back. */
+static bool is_restored(const struct trial *run,
+                        const struct sweep_spec *was,
+                        const struct sweep_spec *spec)
+{
+    return run->state == TRIAL_CANCELLED && run->of != NULL
+           && (run->of->state == TRIAL_FINISHED || trial_awaits_runs(run->of))
+           && !run_counts(run, was) && run_counts(run, spec);
 }
 
 bool sweep_lacks_runs(const struct sweep *sweep,
                       const struct sweep_spec *was,
                       const struct sweep_spec *spec)
 {
-    for (size_t i = 0; i < sweep->trials.len; i++) {
-        if (missing_runs(sweep->trials.ptr[i], was, spec) > 0) {
-            return true;
+    bool found = false;
+    for (size_t i = 0; i < sweep->trials.len && !found; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        found = missing_runs(trial, was, spec) > 0;
+        for (uint32_t k = 1; k < trial_run_count(trial); k++) {
+            found |= is_restored(trial_run_at(trial, k), was, spec);
         }
     }
-    return false;
+    return found;
 }
 
-void engine_add_missing_runs(struct engine *engine,
-                             const struct sweep *sweep,
-                             const struct sweep_spec *was,
-                             struct effects *effects)
+/* For a trial whose own run has finished. */
+static void recount_runs(struct engine *engine,
+                         const struct trial *trial,
+                         const struct sweep_spec *was,
+                         struct effects *effects)
+{
+    const struct sweep_spec *spec = trial->sweep->spec;
+    bool has_changed = false;
+    for (uint32_t i = 0; i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
+        has_changed |= run_counts(run, was) != run_counts(run, spec);
+        if (is_restored(run, was, spec)) {
+            queue(engine, run, TRIAL_QUEUED, true, "its seed was restored", effects);
+        } else if (run->state == TRIAL_QUEUED && run->live == NULL
+                   && !run_counts(run, spec)) {
+            queue(engine, run, TRIAL_CANCELLED, true, "its seed was removed", effects);
+            has_changed = true;
+        }
+    }
+    if (!has_changed) {
+        return;
+    }
+    tag_removed_runs(engine, trial, was, effects);
+    if (trial->state == TRIAL_FINISHED) {
+        const struct tale tale = tell(trial);
+        conclude(engine, trial, &tale, false, effects);
+    } else {
+        engine_run_over(engine, trial, false, effects);
+    }
+}
+
+void engine_follow_seeds(struct engine *engine,
+                         const struct sweep *sweep,
+                         const struct sweep_spec *was,
+                         struct effects *effects)
 {
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct trial *trial = sweep->trials.ptr[i];
-        engine_run_again(engine, trial, missing_runs(trial, was, sweep->spec), true,
-                         effects);
+        if (!sweep_state_is_final(sweep->state)) {
+            engine_run_again(engine, trial, missing_runs(trial, was, sweep->spec), true,
+                             effects);
+        }
+        if (trial->runs != NULL || trial->state == TRIAL_FINISHED) {
+            recount_runs(engine, trial, was, effects);
+        }
     }
 }
 
-/* `file` is the one that the trial's runs get after an edit to `spec`. */
-static enum err_code check_seeds(const struct trial *trial,
-                                 const struct sweep_spec *file,
-                                 const struct sweep_spec *spec,
-                                 struct err *err)
+enum err_code sweep_check_seeds(const struct sweep *sweep,
+                                const struct sweep_spec *spec,
+                                struct err *err)
 {
-    const struct sweep_spec *was = trial->sweep->spec;
-    uint32_t existing = trial->ran_as != 0 ? count_runs(trial) : 0;
-    bool gets_runs =
-        !trial_state_is_final(trial->state) || missing_runs(trial, was, spec) > 0;
-    for (uint32_t run = 1; run <= existing || (gets_runs && run <= spec->repeats.most);
-         run++) {
-        uint32_t number = run_number(trial->number, run);
-        uint32_t seed = spec_run_seed(spec, number);
-        if (run <= existing && spec_run_seed(was, number) != seed) {
-            return err_set(
-                err, ERR_STATE,
-                "'repeats' cannot give seed %u to run %u of trial %u, which already "
-                "has seed %u; list the used seeds first and in order, also those of "
-                "winnow confirm, or submit the file with --new",
-                seed, run, trial->number, spec_run_seed(was, number));
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        uint32_t runs = spec->repeats.most;
+        for (uint32_t k = 0; trial->ran_as != 0 && k < trial_run_count(trial); k++) {
+            runs += !file_has_seed(trial, spec, trial_run_at(trial, k)->seed);
         }
-        bool is_pending =
-            run > existing
-            || (run > 1
-                && !trial_state_is_final(trial->runs->more.ptr[run - 2]->state));
-        if (is_pending && spec_run_seed(file, number) != seed) {
+        if (runs > RUNS_MAX) {
             return err_set(err, ERR_STATE,
-                           "'repeats' cannot give seed %u to trial %u, which keeps its "
-                           "earlier sweep file because the command, project or space "
-                           "differs; submit the file with --new",
-                           seed, trial->number);
+                           "'repeats' would give trial %u more than %u runs, including "
+                           "those with earlier seeds; submit the file with --new",
+                           trial->number, RUNS_MAX);
         }
     }
     return ERR_OK;
 }
 
-enum err_code sweep_check_seeds(const struct sweep *sweep,
-                                const struct revision *next,
-                                struct err *err)
-{
-    const struct revision *newest = sweep_newest(sweep);
-    const struct sweep_spec *spec = next->spec;
-    if (spec->seeds_len + newest->spec->seeds_len == 0) {
-        return ERR_OK;
-    }
-    enum err_code code = ERR_OK;
-    for (size_t i = 0; i < sweep->trials.len && i < RUNS_TRIALS_MAX && code == ERR_OK;
-         i++) {
-        const struct trial *trial = sweep->trials.ptr[i];
-        const struct revision *first =
-            trial->ran_as != 0 ? sweep->revisions.ptr[trial->ran_as - 1] : NULL;
-        /* Agents read seeds from the file that a run gets; see trial_file. */
-        const struct revision *file =
-            space_extends_layout(trial->revision->spec->space, spec->space)
-                ? next
-                : trial->revision->runs_as;
-        file = first != NULL ? revision_of_repeat(first, file, true) : file;
-        code = check_seeds(trial, file->spec, spec, err);
-    }
-    return code;
-}
-
 /* ---- the user's retry ---- */
-
-static void queue(struct engine *engine,
-                  const struct trial *trial,
-                  enum trial_state state,
-                  bool by_user,
-                  const char *cause,
-                  struct effects *effects)
-{
-    struct record record = { .kind = REC_TRIAL_STATE,
-                             .key = { .sweep = trial->sweep->key,
-                                      .trial = trial->number },
-                             .run_key = trial->run_key,
-                             .cause = cause,
-                             .as.trial_state = { .state = state, .by_user = by_user } };
-    engine_emit(engine, effects, &record);
-}
 
 bool trial_has_lost_runs(const struct trial *trial, unsigned states)
 {
     bool found = false;
     for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
-        found |= (states >> run->state & 1u) != 0 && run->attempts < ATTEMPTS_MAX;
+        found |= (states >> run->state & 1u) != 0 && run->attempts < ATTEMPTS_MAX
+                 && run_counts(run, trial->sweep->spec);
     }
     return found && trial->state == TRIAL_FINISHED;
 }
@@ -400,7 +467,8 @@ void engine_queue_again(struct engine *engine,
         const struct trial *run = trial->runs->more.ptr[i];
         bool missing =
             run->state == TRIAL_CANCELLED || (by_user && run->state == TRIAL_FAILED);
-        if (missing && run->attempts < ATTEMPTS_MAX) {
+        if (missing && run->attempts < ATTEMPTS_MAX
+            && run_counts(run, trial->sweep->spec)) {
             queue(engine, run, TRIAL_QUEUED, by_user, cause, effects);
         }
     }

@@ -246,15 +246,19 @@ void engine_run_again(struct engine *engine,
 bool sweep_lacks_runs(const struct sweep *sweep,
                       const struct sweep_spec *was,
                       const struct sweep_spec *spec);
-/* Queues those runs after the edit. */
-void engine_add_missing_runs(struct engine *engine,
-                             const struct sweep *sweep,
-                             const struct sweep_spec *was,
-                             struct effects *effects);
-/* Refuses a next revision whose listed seeds are not those that the runs have. */
+/* After the edit, queues those runs and leaves removed seeds out of the results. */
+void engine_follow_seeds(struct engine *engine,
+                         const struct sweep *sweep,
+                         const struct sweep_spec *was,
+                         struct effects *effects);
+/* Sets TAG_SEED, if the run that was just assigned needs it. */
+void engine_tag_moved_seed(struct engine *engine,
+                           const struct trial *run,
+                           struct effects *effects);
+/* Refuses a next file that would give a trial more than RUNS_MAX runs. */
 MUST_USE
 enum err_code sweep_check_seeds(const struct sweep *sweep,
-                                const struct revision *next,
+                                const struct sweep_spec *spec,
                                 struct err *err);
 /* Whether it has finished, but has repeats to retry in one of these states (bits). */
 bool trial_has_lost_runs(const struct trial *trial, unsigned states);

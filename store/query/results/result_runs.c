@@ -20,7 +20,8 @@ enum {
     COL_STATE,
     COL_NAME,
     COL_VALUE,
-    COL_CHILDREN
+    COL_CHILDREN,
+    COL_COUNTS
 };
 
 struct loader {
@@ -169,7 +170,7 @@ static void add_run(struct loader *loader,
         outcome_of_state(kind == RUN_CLIENT ? logged_state(col_i64(row, COL_STATUS))
                                             : col_u32(row, COL_STATE));
     run->repeat = kind == RUN_TRIAL ? 1 : kind == RUN_REPEAT ? run->number : 0;
-    run->counts = kind != RUN_SWEEP;
+    run->counts = kind != RUN_SWEEP && col_i64(row, COL_COUNTS) != 0;
     run->name =
         kind == RUN_CLIENT ? mem_strdup(text_or(col_text(row, COL_NAME), "")) : NULL;
     map_u64_set(&loader->seen, run->key, run);

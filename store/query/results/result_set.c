@@ -160,18 +160,19 @@ static bool covers_children(enum run_outcome outcome)
 }
 
 /* A trial is repeated only after its first run has finished, whatever becomes of it. */
-static void judge_repeat(struct result_run *run, const struct result_sweep *sweep)
+static void judge_repeat(struct result_run *run, bool is_extra)
 {
     struct result_run *trial = run->parent;
     trial->outcome = covers_children(trial->outcome) ? trial->outcome : OUTCOME_RESULT;
     run->is_confirmed = trial->is_confirmed;
-    run->is_extra = run->repeat > sweep->usual_runs;
+    run->is_extra = is_extra;
     run->rank = trial->rank;
 }
 
 static void read_trials(const struct result_set *set)
 {
     CLEANUP(map_u64_fini) struct map_u64 sweeps = { 0 };
+    uint32_t counted = 0; /* runs of one trial so far; its repeats are adjacent */
     for (size_t i = 0; i < set->sweeps.len; i++) {
         judge_trials(set, &set->sweeps.ptr[i]);
         map_u64_set(&sweeps, set->sweeps.ptr[i].run->key, &set->sweeps.ptr[i]);
@@ -184,7 +185,8 @@ static void read_trials(const struct result_set *set)
                 ? map_u64_get(&sweeps, trial->parent->key)
                 : NULL;
         if (sweep != NULL && run != trial) {
-            judge_repeat(run, sweep);
+            counted = (run->repeat == 2 ? trial->counts : counted) + run->counts;
+            judge_repeat(run, counted > sweep->usual_runs);
         }
         if (sweep != NULL && set->uses_own_objectives && is_as_in_file(set, sweep)) {
             run->objective = &sweep->objective;

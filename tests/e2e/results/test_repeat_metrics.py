@@ -57,11 +57,33 @@ def listed_seeds(lab: Lab) -> None:
     lab.winnow("confirm", "seeded", "--repeats", "3")
     ran = sorted(Path(lab.folder, "ran").read_text().split())
     equal(ran, [f"{x}:{seed}:{seed}" for x in (1, 2) for seed in (5, 6, 7, 8)])
-    lab.fails("edit", "seeded", write([7, 5, 9]), status=None, says="already has seed 6")
-    first = lab.json("show", "seeded")["id"][:8]
-    said = lab.winnow("run", write([7, 5, 8])).err
-    assert "already has seed 6" in said and f"winnow edit {first}" in said, said
-    lab.winnow("edit", first, write([7, 5, 6, 8]))
+    lab.winnow("edit", "seeded", write([7]))
+    equal([row["metrics"]["loss"]["mean"] for row in lab.json("table")], [(6 + 8) / 2] * 2)
+    assert lab.json("best")["confirmed"]
+
+
+def edited_seeds(lab: Lab) -> None:
+    sweep = SEEDED.replace("loss={seed}", "loss={seed} other={seed}") % lab.folder
+    wanted = set()
+    for points, seeds in (([1], [4]), ([1], [2]), ([1], [2, 4, 12]), ([1], [2, 4]),
+                          ([1, 2], [30, 12]), ([1, 2], [12, 30]), ([1, 2], [4, 2, 12])):
+        keys = f"objective: {{metric: loss}}\nrepeats: {{seeds: {seeds}}}\n"
+        lab.winnow("run", lab.write("sweep.yaml", sweep.replace("[1, 2]", str(points)) + keys),
+                   *["--continue"] * (seeds == [30, 12]), "--http", "none")
+        wanted |= {f"{x}:{seed}:{seed}" for x in points for seed in seeds}
+        equal(sorted(lab.lines("ran")), sorted(wanted))
+        mean = sum(seeds) / len(seeds)
+        equal([(row["metrics"]["other"]["mean"], row["metrics"]["other"]["runs"])
+               for row in lab.json("table")], [(mean, len(seeds))] * len(points))
+        best = lab.json("best")
+        equal((best["value"], best.get("confirmed")), (mean, None))
+        equal(lab.json("show", "seeded/0")["metrics"]["other"], mean)
+    assert "WINNOW_SEED=30 " in lab.json("show", "seeded/0.4")["command"]
+    lab.winnow("replay", "seeded", "--check")
+    lab.fails("edit", "seeded", "--set", f"repeats.seeds={list(range(100, 130))}", status=None,
+              says="more than 32 runs")
+    lab.winnow("reproduce", "seeded/0.4")
+    equal(lab.lines("ran")[len(wanted):], ["1:30:30"])
 
 
 def a_pruned_run_beats_the_means(lab: Lab) -> None:
@@ -133,4 +155,4 @@ def a_later_seed_is_stopped_and_fixed(lab: Lab) -> None:
 
 
 main(combined, earlier_release, listed_seeds, without_objective, a_crashed_seed_is_retried,
-     a_later_seed_is_stopped_and_fixed, a_pruned_run_beats_the_means)
+     a_later_seed_is_stopped_and_fixed, a_pruned_run_beats_the_means, edited_seeds)

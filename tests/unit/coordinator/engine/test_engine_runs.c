@@ -158,7 +158,7 @@ static void more_seeds_add_runs(void **state)
     rig_whole(&rig, 1, key(1, 2), "acc", 5);
     assert_int_equal(rig_summary(&rig, "last").state, SWEEP_FINISHED);
     expect_best(&rig, 0, 6);
-    edit(&rig, SEEDS("3, 7"), ERR_STATE);
+    edit(&rig, SEEDS("3, 7"), ERR_OK);
     edit(&rig, SEEDS("7, 3, 7"), ERR_INVALID);
     edit(&rig, SEEDS("7, 3, 1"), ERR_OK);
     rig_whole(&rig, 1, key(0, 3), "acc", 0);
@@ -169,12 +169,34 @@ static void more_seeds_add_runs(void **state)
     rig_fini(&rig);
 }
 
+static void removed_seeds_do_not_count(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, SEEDS("7"));
+    rig_whole(&rig, 1, key(0, 1), "acc", 9);
+    edit(&rig, SEEDS("7, 3"), ERR_OK); /* while trial 1 runs */
+    edit(&rig, SEEDS("7"), ERR_OK);
+    edit(&rig, SEEDS("3"), ERR_OK);
+    rig_whole(&rig, 1, key(0, 2), "acc", 3);
+    rig_whole(&rig, 1, key(1, 1), "acc", 1);
+    rig_whole(&rig, 1, key(1, 2), "acc", 5);
+    expect_best(&rig, 1, 5);
+    rig_restart(&rig);
+    expect_best(&rig, 1, 5);
+    edit(&rig, SEEDS("3, 7"), ERR_OK);
+    assert_int_equal(rig_summary(&rig, "last").state, SWEEP_FINISHED);
+    expect_best(&rig, 0, 6);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(luck_does_not_win),         TEST(poor_points_run_less),
-        TEST(fails_when_most_runs_fail), TEST(cut_short_is_cancelled),
-        TEST(the_best_are_confirmed),    TEST(more_seeds_add_runs),
+        TEST(luck_does_not_win),          TEST(poor_points_run_less),
+        TEST(fails_when_most_runs_fail),  TEST(cut_short_is_cancelled),
+        TEST(the_best_are_confirmed),     TEST(more_seeds_add_runs),
+        TEST(removed_seeds_do_not_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* seeds.c – matches the runs of a trial with the seeds of a sweep file. */
+#include "coordinator/engine/apply/seeds.h"
+
+#include "coordinator/engine/apply/apply.h"
+#include "core/spec/spec_seeds.h"
+
+uint32_t
+seed_in_file(const struct trial *run, const struct sweep_spec *spec, uint32_t position)
+{
+    uint32_t trial = run_of_number(run->number).trial;
+    uint32_t number = run_number(trial, trial < RUNS_TRIALS_MAX ? position : 1);
+    /* An edit of `search.seed` must not remove runs. */
+    return spec->seeds_len > 0 ? spec_run_seed(spec, number)
+                               : seed_of_run(run->revision->spec->seed, number);
+}
+
+bool file_has_seed(const struct trial *run,
+                   const struct sweep_spec *spec,
+                   uint32_t seed)
+{
+    bool found = false;
+    for (uint32_t i = 1; i <= spec->repeats.most && !found; i++) {
+        found = seed_in_file(run, spec, i) == seed;
+    }
+    return found;
+}
+
+bool trial_has_seed(const struct trial *trial, uint32_t seed)
+{
+    bool found = false;
+    for (uint32_t i = 0; i < trial_run_count(trial) && !found; i++) {
+        found = trial_run_at(trial, i)->seed == seed;
+    }
+    return found;
+}
+
+bool run_counts(const struct trial *run, const struct sweep_spec *spec)
+{
+    return run->is_extra || file_has_seed(run, spec, run->seed);
+}
+
+bool run_seed_has_moved(const struct trial *run, const struct revision *file)
+{
+    return run->seed != seed_in_file(run, file->spec, run_of_number(run->number).run);
+}
+
+void repeat_choose_seed(struct trial *repeat)
+{
+    struct sweep *sweep = repeat->sweep;
+    uint32_t position = 0;
+    do {
+        repeat->seed = seed_in_file(repeat, sweep->spec, ++position);
+    } while (position < RUNS_MAX && trial_has_seed(repeat->of, repeat->seed));
+    repeat->is_extra = position > sweep->spec->repeats.most;
+    sweep->has_moved_seeds |= run_seed_has_moved(repeat, trial_file(repeat));
+}
+
+void sweep_find_moved_seeds(struct sweep *sweep)
+{
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        for (uint32_t k = 0; trial->ran_as != 0 && k < trial_run_count(trial); k++) {
+            const struct trial *run = trial_run_at(trial, k);
+            sweep->has_moved_seeds |= run->state != TRIAL_FINISHED
+                                      && run_seed_has_moved(run, trial_file(run));
+        }
+    }
+}
