@@ -19,6 +19,7 @@
 #include "base/sys/fsx.h"
 #include "cli/io/output.h"
 #include "cli/tables/tables.h"
+#include "client/connection/sweep_list.h"
 #include "core/work_files.h"
 
 /* As in cmd_look.c. */
@@ -30,11 +31,11 @@
 #define STALL_MS 2000
 
 static const struct output_column columns[] = {
-    { "trial", "trial", OUTPUT_TEXT },     { "path", "path", OUTPUT_TEXT },
-    { "size", "bytes", OUTPUT_TEXT },      { "time", "changed", OUTPUT_TIME },
-    { "attempt", "attempt", OUTPUT_TEXT }, { "hash", "hash", OUTPUT_ID },
-    { "state", "state", OUTPUT_TEXT },     { "place", "place", OUTPUT_TEXT },
-    { "cause", "cause", OUTPUT_TEXT },
+    { "cell", "cell", OUTPUT_TEXT },    { "trial", "trial", OUTPUT_TEXT },
+    { "path", "path", OUTPUT_TEXT },    { "size", "bytes", OUTPUT_TEXT },
+    { "time", "changed", OUTPUT_TIME }, { "attempt", "attempt", OUTPUT_TEXT },
+    { "hash", "hash", OUTPUT_ID },      { "state", "state", OUTPUT_TEXT },
+    { "place", "place", OUTPUT_TEXT },  { "cause", "cause", OUTPUT_TEXT },
 };
 
 /* ---- which ------------------------------------------------------------------------
@@ -109,8 +110,8 @@ write_file(struct look *look, const json_t *file, const char *path, struct err *
 }
 
 enum layout {
-    LAYOUT_PLAIN,    /* DIR/PATH */
-    LAYOUT_BY_TRIAL, /* DIR/TRIAL/PATH */
+    LAYOUT_PLAIN,    /* DIR/[CELL/]PATH */
+    LAYOUT_BY_TRIAL, /* DIR/[CELL/]TRIAL/PATH */
     LAYOUT_PROJECT,  /* where the trial had it in its copy of DIR */
 };
 
@@ -136,7 +137,9 @@ static enum err_code fetch_one(struct look *look,
                                struct err *err)
 {
     const char *path = json_text(file, "path");
-    if (!str_is_inner_path(str_from(path))) {
+    const char *cell = json_str(file, "cell");
+    if (!str_is_inner_path(str_from(path))
+        || (cell != NULL && !str_is_inner_path(str_from(cell)))) {
         return err_set(err, ERR_INVALID,
                        "skipped, because its path points outside the target directory");
     }
@@ -146,10 +149,11 @@ static enum err_code fetch_one(struct look *look,
     if (layout == LAYOUT_PROJECT) {
         return add_to_project(look, file, dir, err);
     }
+    AUTO_FREE char *base = cell != NULL ? fsx_path_join(dir, cell) : mem_strdup(dir);
     AUTO_FREE char *to =
-        layout == LAYOUT_BY_TRIAL
-            ? mem_printf("%s/%lld/%s", dir, (long long)json_int(file, "trial"), path)
-            : mem_printf("%s/%s", dir, path);
+        layout == LAYOUT_BY_TRIAL && json_object_get(file, "trial") != NULL
+            ? mem_printf("%s/%lld/%s", base, (long long)json_int(file, "trial"), path)
+            : mem_printf("%s/%s", base, path);
     return write_file(look, file, to, err);
 }
 
@@ -199,25 +203,24 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
 
 static enum err_code find_files(struct look *look,
                                 const struct opts *opts,
+                                const json_t *runs,
                                 json_t *chosen,
-                                json_t **run_out,
                                 struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *files = NULL;
-    AUTO_JSON json_t *ref = json_object();
-    json_put_str(args, "run", opts->args[0]);
-    json_put_str(ref, "ref", opts->args[0]);
-    if (look_query(look, "artifacts", args, &files, err) != ERR_OK
-        || look_query(look, "resolve", ref, run_out, err) != ERR_OK) {
-        return err->code;
+    /* An MLflow client may have attached files to the matrix itself. */
+    if (json_str(json_array_get(runs, 0), "name") == NULL
+        || look_ask(look, "artifacts", "run", opts->args[0], &files, NULL) != ERR_OK) {
+        files = json_array();
     }
-    if (json_array_size(files) == 0
-        && strcmp(json_text(*run_out, "kind"), "matrix") == 0) {
-        return err_set(
-            err, ERR_USAGE,
-            "'%s' is a matrix; specify one of the cells that winnow show lists",
-            opts->args[0]);
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        AUTO_JSON json_t *own = NULL;
+        const json_t *run = json_array_get(runs, i);
+        if (look_ask(look, "artifacts", "run", json_text(run, "id"), &own, err)
+            != ERR_OK) {
+            return err->code;
+        }
+        sweep_list_add_rows(run, own, files);
     }
     return choose(files, opts, chosen, err);
 }
@@ -240,12 +243,14 @@ static int64_t count_coming(const json_t *files, bool *is_hashing)
 }
 
 /* A trial ends before its files are stored. Updates the list. */
-static enum err_code
-await_files(struct look *look, const struct opts *opts, json_t *files, struct err *err)
+static enum err_code await_files(struct look *look,
+                                 const struct opts *opts,
+                                 const json_t *runs,
+                                 json_t *files,
+                                 struct err *err)
 {
     int64_t before = 0;
     for (int64_t waited_ms = POLL_MS, stalled_ms = 0;; waited_ms += POLL_MS) {
-        AUTO_JSON json_t *run = NULL;
         bool is_hashing = false;
         int64_t left = count_coming(files, &is_hashing);
         stalled_ms = is_hashing || left != before ? 0 : stalled_ms + POLL_MS;
@@ -261,7 +266,7 @@ await_files(struct look *look, const struct opts *opts, json_t *files, struct er
         }
         clock_sleep_ms(POLL_MS);
         json_array_clear(files);
-        if (find_files(look, opts, files, &run, err) != ERR_OK) {
+        if (find_files(look, opts, runs, files, err) != ERR_OK) {
             return err->code;
         }
     }
@@ -287,19 +292,30 @@ static int cmd_artifacts(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct where where;
     struct err err = { 0 };
-    AUTO_JSON json_t *run = NULL;
+    AUTO_JSON json_t *runs = NULL;
     const char *into = opts->values[OPT_INTO];
     const char *dir = text_or(opts->values[OPT_TO], into);
     where_resolve(opts, &where);
     if (output_format_get(opts, &format, &err) != ERR_OK
         || look_open(&where, &look, &err) != ERR_OK
-        || find_files(look, opts, files, &run, &err) != ERR_OK
-        || (dir != NULL && await_files(look, opts, files, &err) != ERR_OK)) {
+        || sweep_list_runs(look, opts->args[0], output_say, &runs, &err) != ERR_OK
+        || find_files(look, opts, runs, files, &err) != ERR_OK
+        || (dir != NULL && await_files(look, opts, runs, files, &err) != ERR_OK)) {
         return output_fail(&err);
     }
-    warn_of_missing(look, &where, run);
-    bool is_sweep = strcmp(json_text(run, "kind"), "sweep") == 0;
-    if (into != NULL && (is_sweep || opt_given(opts, OPT_TO))) {
+    bool is_sweep = false;
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        AUTO_JSON json_t *run = NULL;
+        if (look_ask(look, "resolve", "ref", json_text(json_array_get(runs, i), "id"),
+                     &run, &err)
+            != ERR_OK) {
+            return output_fail(&err);
+        }
+        warn_of_missing(look, &where, run);
+        is_sweep = strcmp(json_text(run, "kind"), "sweep") == 0;
+    }
+    if (into != NULL
+        && (is_sweep || json_array_size(runs) > 1 || opt_given(opts, OPT_TO))) {
         err_set(&err, ERR_USAGE,
                 "--into needs one trial, such as last/best, and no --to");
         return output_fail(&err);
@@ -325,7 +341,9 @@ static int cmd_artifacts(const struct opts *opts)
                      : is_sweep   ? LAYOUT_BY_TRIAL
                                   : LAYOUT_PLAIN);
     }
-    output_rows(files, columns, ARRAY_LEN(columns), format, output_width(), &out);
+    size_t first = json_array_size(files) == 0; /* an empty list has no `cell` */
+    output_rows(files, columns + first, ARRAY_LEN(columns) - first, format,
+                output_width(), &out);
     return output_flush_as(&out, format);
 }
 
@@ -338,6 +356,8 @@ const struct verb cli_artifacts = {
             "all files. If RUN is a sweep, this covers all its trials, and --to creates one\n"
             "directory per trial. The state of a file is `here` (stored), `coming` (still on\n"
             "the agent) or `refused` (not enough space).\n\n"
+            "For a matrix, --to creates one directory per cell. MATRIX/best is the best trial\n"
+            "of each cell.\n\n"
             REF_TEXT,
     .example = "  winnow artifacts last/17\n"
                "  winnow artifacts last/best --to out\n"

@@ -19,6 +19,7 @@
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
 #include "cli/snapshot.h"
+#include "client/connection/sweep_list.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_file.h"
@@ -464,18 +465,17 @@ void snapshot_update(const struct where *where,
                      const char *ref,
                      struct snapshot_request request)
 {
-    AUTO_JSON json_t *cells = NULL;
+    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *changes = json_object();
     AUTO_JSON json_t *taken = json_object();
     struct snapshot self = {
         .where = where, .request = request, .changes = changes, .taken = taken
     };
     struct err err = { 0 };
-    IGNORE_ERR(where_ask(where, "cells", "ref", ref, &cells, NULL), "it is one sweep");
-    enum err_code code =
-        json_array_size(cells) == 0 ? update_sweep(&self, ref, &err) : ERR_OK;
-    for (size_t i = 0; i < json_array_size(cells) && code == ERR_OK; i++) {
-        code = update_sweep(&self, json_text(json_array_get(cells, i), "id"), &err);
+    enum err_code code = look_open(where, &look, &err);
+    AUTO_JSON json_t *sweeps = code == ERR_OK ? sweep_list(look, ref) : NULL;
+    for (size_t i = 0; i < json_array_size(sweeps) && code == ERR_OK; i++) {
+        code = update_sweep(&self, json_text(json_array_get(sweeps, i), "id"), &err);
     }
     AUTO_FREE char *files = project_paths_list(taken);
     if (code != ERR_OK) {

@@ -14,7 +14,8 @@
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/io/run_scope.h"
-#include "cli/tables/matrix_report.h"
+#include "cli/tables/tables.h"
+#include "client/connection/sweep_list.h"
 #include "client/mlflow/export/export_mlflow.h"
 #include "client/postgres/postgres.h"
 #include "client/reports/export.h"
@@ -30,8 +31,7 @@ struct export
     struct export_columns columns;
     struct strbuf out;
     json_t *objectives; /* metric by sweep */
-    json_t *sources;    /* {id} for each argument; of a matrix its cells, with their
-                           `params` */
+    json_t *sources;    /* the sweep_list of each argument */
     json_t *params;     /* of the source that is being written; borrowed */
 };
 
@@ -85,12 +85,8 @@ static json_t *find_sources(struct look *look, const struct opts *opts)
 {
     json_t *sources = json_array();
     for (size_t i = 0; i < opts->args_len; i++) {
-        AUTO_JSON json_t *cells = matrix_report_cells(look, opts->args[i]);
-        if (json_array_size(cells) > 0) {
-            IGNORE_ERR(json_array_extend(sources, cells), "both are arrays");
-        } else {
-            json_push(sources, json_object_with("id", opts->args[i]));
-        }
+        AUTO_JSON json_t *sweeps = sweep_list(look, opts->args[i]);
+        IGNORE_ERR(json_array_extend(sources, sweeps), "both are arrays");
     }
     return sources;
 }

@@ -13,10 +13,12 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/pattern.h"
+#include "base/text.h"
 #include "base/times.h"
 #include "base/vec.h"
 #include "cli/io/output.h"
 #include "cli/log_view.h"
+#include "client/connection/sweep_list.h"
 
 /* How often logs that may grow are asked for. */
 #define FOLLOW_NS (200 * NS_PER_MS)
@@ -35,6 +37,15 @@ struct shown {
     bool over;             /* nothing more comes of the trial */
 };
 
+/* A sweep or a single run. */
+struct source {
+    const char *ref;
+    const char *cell;         /* its name in a matrix; else NULL */
+    VEC(struct shown) trials; /* of a sweep, by number from 0 */
+    size_t first_open;        /* trials before it are over */
+    bool over;
+};
+
 struct logs {
     struct look *look;
     const char *ref;
@@ -42,8 +53,7 @@ struct logs {
     bool follow;
     int64_t alone_ns; /* since somebody held the home */
     struct log_filter filter;
-    VEC(struct shown) trials; /* of a sweep, by number from 0 */
-    size_t first_open;        /* trials before it are over */
+    struct source *source; /* the one that is being read */
 };
 
 /* Waits for more. ERR_CLOSED: there is nobody from whom it could come, not even one who
@@ -69,8 +79,10 @@ static enum err_code pause_following(struct logs *logs, struct err *err)
 static enum err_code show_run(struct logs *logs, struct err *err)
 {
     struct log_view view;
+    const char *cell = logs->source->cell;
     enum err_code code = ERR_OK;
-    log_view_init(&view, mem_strdup(logs->ref), NULL, logs->attempt);
+    log_view_init(&view, mem_strdup(logs->source->ref),
+                  cell != NULL ? mem_printf("%s: ", cell) : NULL, logs->attempt);
     do {
         bool moved = false;
         code = log_view_read(&view, logs->look, &logs->filter, &moved, err);
@@ -100,13 +112,16 @@ static void shown_end(struct shown *shown)
 static void
 shown_begin(struct logs *logs, struct shown *shown, int64_t trial, int64_t attempt)
 {
-    char *prefix = attempt > 1
-                       ? mem_printf("%lld.%lld: ", (long long)trial, (long long)attempt)
-                       : mem_printf("%lld: ", (long long)trial);
+    const char *cell = logs->source->cell;
+    AUTO_FREE char *name = mem_printf("%s%s%lld", text_or(cell, ""),
+                                      cell != NULL ? "/" : "", (long long)trial);
+    char *prefix = attempt > 1 ? mem_printf("%s.%lld: ", name, (long long)attempt)
+                               : mem_printf("%s: ", name);
     shown_end(shown);
     shown->view = mem_alloc(sizeof(*shown->view));
-    log_view_init(shown->view, mem_printf("%s/%lld", logs->ref, (long long)trial),
-                  prefix, attempt);
+    log_view_init(shown->view,
+                  mem_printf("%s/%lld", logs->source->ref, (long long)trial), prefix,
+                  attempt);
 }
 
 /* The pieces of a page of trials, by number: most logs are short, and need no question
@@ -115,7 +130,7 @@ static json_t *ask_pieces(struct logs *logs, size_t from, size_t len)
 {
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *list = NULL;
-    json_put_str(args, "sweep", logs->ref);
+    json_put_str(args, "sweep", logs->source->ref);
     json_put_i64(args, "offset", (int64_t)from);
     json_put_i64(args, "limit", (int64_t)len);
     json_put_i64(args, "bytes", PIECE_OF_MANY);
@@ -148,10 +163,10 @@ static enum err_code show_trial(struct logs *logs,
     const char *state = json_str(trial, "state");
     bool open = state != NULL
                 && (strcmp(state, "running") == 0 || strcmp(state, "queued") == 0);
-    while (logs->trials.len <= (size_t)number) {
-        vec_push(&logs->trials, ((struct shown){ .over = false }));
+    while (logs->source->trials.len <= (size_t)number) {
+        vec_push(&logs->source->trials, ((struct shown){ .over = false }));
     }
-    struct shown *shown = &logs->trials.ptr[number];
+    struct shown *shown = &logs->source->trials.ptr[number];
     enum err_code code = ERR_OK;
     bool next = attempts > 0 && !shown->over;
     if (next && shown->view == NULL) {
@@ -178,27 +193,27 @@ static enum err_code show_trial(struct logs *logs,
 static enum err_code show_trials(struct logs *logs, bool *moved, struct err *err)
 {
     enum err_code code = ERR_OK;
-    size_t from = logs->first_open;
+    size_t from = logs->source->first_open;
     size_t len = PAGE_TRIALS;
     while (code == ERR_OK && len == PAGE_TRIALS) {
         AUTO_JSON json_t *args = json_object();
         AUTO_JSON json_t *trials = NULL;
-        json_put_str(args, "sweep", logs->ref);
+        json_put_str(args, "sweep", logs->source->ref);
         json_put_i64(args, "offset", (int64_t)from);
         json_put_i64(args, "limit", PAGE_TRIALS);
         code = look_query(logs->look, "trials", args, &trials, err);
         len = json_array_size(trials);
         AUTO_JSON json_t *pieces =
-            from + len > logs->trials.len ? ask_pieces(logs, from, len) : NULL;
+            from + len > logs->source->trials.len ? ask_pieces(logs, from, len) : NULL;
         for (size_t i = 0; i < len && code == ERR_OK; i++) {
             code = show_trial(logs, json_array_get(trials, i),
                               json_array_get(pieces, i), moved, err);
         }
         from += len;
     }
-    while (logs->first_open < logs->trials.len
-           && logs->trials.ptr[logs->first_open].over) {
-        logs->first_open++;
+    while (logs->source->first_open < logs->source->trials.len
+           && logs->source->trials.ptr[logs->source->first_open].over) {
+        logs->source->first_open++;
     }
     return code;
 }
@@ -208,7 +223,7 @@ static enum err_code sweep_is_over(struct logs *logs, bool *over_out, struct err
     AUTO_JSON json_t *args = json_object();
     AUTO_JSON json_t *sweep = NULL;
     const char *state = "";
-    json_put_str(args, "ref", logs->ref);
+    json_put_str(args, "ref", logs->source->ref);
     enum err_code code = look_query(logs->look, "show", args, &sweep, err);
     if (code == ERR_OK) {
         code = json_get_str(sweep, "state", "", &state, err);
@@ -218,23 +233,37 @@ static enum err_code sweep_is_over(struct logs *logs, bool *over_out, struct err
     return code;
 }
 
-static enum err_code show_sweep(struct logs *logs, struct err *err)
+/* One round over the current sweep. */
+static enum err_code show_sweep(struct logs *logs, bool *moved, struct err *err)
 {
-    bool over = false;
+    struct source *sweep = logs->source;
+    /* Asked first, so that the last round sees all that there was. */
+    enum err_code code = logs->follow ? sweep_is_over(logs, &sweep->over, err) : ERR_OK;
+    code = code == ERR_OK ? show_trials(logs, moved, err) : code;
+    sweep->over =
+        !logs->follow || (sweep->over && sweep->first_open == sweep->trials.len);
+    return code;
+}
+
+static enum err_code
+show_sweeps(struct logs *logs, struct source *sweeps, size_t len, struct err *err)
+{
     enum err_code code = ERR_OK;
-    do {
+    for (bool over = false; code == ERR_OK && !over;) {
         bool moved = false;
-        /* Asked first, so that the last round sees all that there was. */
-        code = logs->follow ? sweep_is_over(logs, &over, err) : ERR_OK;
-        if (code == ERR_OK) {
-            code = show_trials(logs, &moved, err);
+        over = true;
+        for (size_t i = 0; i < len && code == ERR_OK; i++) {
+            logs->source = &sweeps[i];
+            code = sweeps[i].over ? ERR_OK : show_sweep(logs, &moved, err);
+            over &= sweeps[i].over;
         }
-        over = over && logs->first_open == logs->trials.len;
-        if (code == ERR_OK && logs->follow && !moved && !over) {
+        if (code == ERR_OK && !moved && !over) {
             code = pause_following(logs, err);
         }
-    } while (code == ERR_OK && logs->follow && !over);
-    vec_fini_all(&logs->trials, shown_end);
+    }
+    for (size_t i = 0; i < len; i++) {
+        vec_fini_all(&sweeps[i].trials, shown_end);
+    }
     return code;
 }
 
@@ -270,20 +299,33 @@ read_options(struct logs *logs, const struct opts *opts, struct err *err)
 
 static enum err_code show(struct logs *logs, struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
+    AUTO_JSON json_t *runs = NULL;
     AUTO_JSON json_t *found = NULL;
-    json_put_str(args, "ref", logs->ref);
-    enum err_code code = look_query(logs->look, "resolve", args, &found, err);
-    const char *kind = json_str(found, "kind");
-    if (code != ERR_OK) {
-        return code;
+    if (sweep_list_runs(logs->look, logs->ref, output_say, &runs, err) != ERR_OK
+        || look_ask(logs->look, "resolve", "ref",
+                    json_text(json_array_get(runs, 0), "id"), &found, err)
+               != ERR_OK) {
+        return err->code;
     }
-    if (kind == NULL || !str_list_has(STR_LIT("sweep matrix"), ' ', kind)) {
-        return show_run(logs, err);
+    size_t len = json_array_size(runs);
+    AUTO_FREE struct source *sources = mem_alloc_array(len, sizeof *sources);
+    for (size_t i = 0; i < len; i++) {
+        const json_t *run = json_array_get(runs, i);
+        sources[i] = (struct source){ .ref = json_text(run, "id"),
+                                      .cell = json_str(run, "name") };
     }
-    return logs->attempt == 0
-               ? show_sweep(logs, err)
-               : err_set(err, ERR_USAGE, "--attempt needs a single trial, not a sweep");
+    if (strcmp(json_text(found, "kind"), "sweep") == 0) {
+        return logs->attempt == 0
+                   ? show_sweeps(logs, sources, len, err)
+                   : err_set(err, ERR_USAGE,
+                             "--attempt needs a single trial, not a sweep");
+    }
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < len && code == ERR_OK; i++) {
+        logs->source = &sources[i];
+        code = show_run(logs, err);
+    }
+    return code;
 }
 
 static int cmd_logs(const struct opts *opts)
@@ -320,6 +362,7 @@ const struct verb cli_logs = {
             "number (`17: `) and, after the first attempt, the attempt number (`17.2: `). By\n"
             "default the latest attempt is shown; --grep searches all attempts. --follow\n"
             "continues until the trial or sweep ends or its coordinator exits.\n\n"
+            "For a matrix or MATRIX/best, each line starts with the name of its cell.\n\n"
             REF_TEXT,
     .example = "  winnow logs last/17 -f\n"
                "  winnow logs last --grep 'Traceback|CUDA error' -C 5\n",

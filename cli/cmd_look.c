@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* cmd_look.c – the verbs that look: show, trials, best, metrics.
+/* cmd_look.c – the verbs that look: show, trials, best.
  * Owns which columns their tables have. Knows the JSON of store_query. Does not know
  * where the answers come from. */
 #include "cli/io/io.h"
@@ -142,13 +142,6 @@ static const struct output_column step_columns[] = {
     { "name", "step", OUTPUT_TEXT },     { "state", "state", OUTPUT_TEXT },
     { "run", "run", OUTPUT_ID },         { "model", "model", OUTPUT_TEXT },
     { "reason", "reason", OUTPUT_TEXT },
-};
-
-static const struct output_column metric_columns[] = {
-    { "key", "metric", OUTPUT_TEXT },   { "attempt", "attempt", OUTPUT_TEXT },
-    { "step", "step", OUTPUT_TEXT },    { "value", "value", OUTPUT_TEXT },
-    { "min", "min", OUTPUT_TEXT },      { "max", "max", OUTPUT_TEXT },
-    { "count", "points", OUTPUT_TEXT }, { "timestamp", "time", OUTPUT_TIME },
 };
 
 static const struct output_column revision_columns[] = {
@@ -397,7 +390,8 @@ static enum err_code find_trials(const struct sweep_listing *self,
     const struct opts *opts = self->opts;
     *pages = (struct pages){ .look = self->list.look,
                              .verb = "search_trials",
-                             .member = "trials" };
+                             .member = "trials",
+                             .shared = self->page };
     const char *state = opts->values[OPT_STATE];
     AUTO_FREE char *also = state != NULL ? mem_printf("state = '%s'", state) : NULL;
     if (pages_init(pages, opts, also, err) != ERR_OK) {
@@ -468,7 +462,8 @@ static int cmd_trials(const struct opts *opts)
     list.look = look;
     list.trials = !logged;
     list.of = experiment ? NULL : arg_or_last(opts);
-    const struct sweep_listing listing = { opts, list, read_trials, print_trials };
+    const struct sweep_listing listing = { opts, list, read_trials, print_trials,
+                                           NULL };
     return sweep_listing_run(&listing, arg_or_last(opts), format);
 }
 
@@ -658,79 +653,6 @@ static int cmd_best(const struct opts *opts)
     return best_found(opts, args);
 }
 
-/* "all" or a number from 1 on. */
-static enum err_code put_attempt(const struct opts *opts, json_t *args, struct err *err)
-{
-    const char *text = opts->values[OPT_ATTEMPT];
-    uint32_t attempt = 0;
-    if (text != NULL && strcmp(text, "all") == 0) {
-        json_put_str(args, "attempt", "all");
-        return ERR_OK;
-    }
-    struct opt_reader r = { .opts = opts, .err = err };
-    opt_u32(&r, OPT_ATTEMPT, 1, &attempt);
-    if (attempt != 0) {
-        json_put_i64(args, "attempt", attempt);
-    }
-    return r.code;
-}
-
-/* Points asked for at once: some ten MB as a tree. */
-#define PAGE_POINTS 50000
-
-struct points_of {
-    struct look *look;
-    json_t *args;
-};
-
-static enum err_code
-next_points(void *ctx, size_t from, json_t **rows_out, struct err *err)
-{
-    const struct points_of *of = ctx;
-    json_put_i64(of->args, "offset", (int64_t)from);
-    json_put_i64(of->args, "limit", PAGE_POINTS);
-    return look_query(of->look, "metrics", of->args, rows_out, err);
-}
-
-/* All points of one metric, of which there may be millions. */
-static int look_points(const struct opts *opts, json_t *args)
-{
-    AUTO_LOOK struct look *look = NULL;
-    enum output_format format = OUTPUT_TABLE;
-    struct err err = { 0 };
-    struct where where;
-    int status = 0;
-    where_resolve(opts, &where);
-    if (output_format_get(opts, &format, &err) != ERR_OK
-        || look_open(&where, &look, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    struct points_of of = { .look = look, .args = args };
-    struct output_pages pages = { .next = next_points,
-                                  .ctx = &of,
-                                  .columns = metric_columns,
-                                  .columns_len = ARRAY_LEN(metric_columns) };
-    return output_pages(&pages, format, &status, &err) == ERR_OK ? status
-                                                                 : output_fail(&err);
-}
-
-static int cmd_metrics(const struct opts *opts)
-{
-    struct question question = { "metrics", NULL, metric_columns,
-                                 ARRAY_LEN(metric_columns) };
-    AUTO_JSON json_t *args = json_object();
-    struct err err = { 0 };
-    json_put_str(args, "run", opts->args[0]);
-    if (opts->args_len > 1) {
-        json_put_str(args, "key", opts->args[1]);
-    }
-    if (put_attempt(opts, args, &err) != ERR_OK) {
-        return output_fail(&err);
-    }
-    return opts->args_len > 1 ? look_points(opts, args)
-                              : look(opts, question, json_incref(args));
-}
-
 /* clang-format off */
 
 const struct verb cli_show = {
@@ -778,16 +700,5 @@ const struct verb cli_best = {
                "  winnow best last --prefer 'latency < 20'\n"
                "  winnow best optuna-study --metric auc --goal max\n"
                "  winnow best last -o json\n",
-};
-
-const struct verb cli_metrics = {
-    .name = "metrics", .fn = cmd_metrics, .args = "RUN [KEY]", .args_min = 1,
-    .args_max = 2, .options = OPTS(QUERY_OPTIONS, OPT_ATTEMPT),
-    .summary = "Show the latest metrics of a run, or the history of one metric",
-    .text = "A trial that resumed from a checkpoint has points from several attempts.\n"
-            "--attempt N shows the points of one attempt, and --attempt all those of every\n"
-            "attempt.\n\n"
-            REF_TEXT,
-    .example = "  winnow metrics last/17 val-mlogloss -o csv\n",
 };
 /* clang-format on */

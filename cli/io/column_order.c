@@ -122,6 +122,17 @@ static bool only_checks_have(const json_t *rows, const char *name)
     return is_found;
 }
 
+/* The labels of a matrix were added to the params of its trials. */
+static void move_labels_last(char **names, size_t len, const json_t *trial)
+{
+    const json_t *labels = json_object_get(trial, "labels");
+    for (size_t i = 0; i < json_array_size(labels); i++) {
+        AUTO_FREE char *name = mem_printf(
+            "params.%s", text_or(json_string_value(json_array_get(labels, i)), ""));
+        move_last(names, len, name);
+    }
+}
+
 void column_order_fix(char **names, size_t len, const json_t *rows)
 {
     for (size_t i = 0; i < ARRAY_LEN(added); i++) {
@@ -135,6 +146,7 @@ void column_order_fix(char **names, size_t len, const json_t *rows)
         }
     }
     move_added_tags_last(names, len);
+    move_labels_last(names, len, json_array_get(rows, 0));
 }
 
 void column_order_fix_export(char **names, size_t len, struct look *look)

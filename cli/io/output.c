@@ -74,7 +74,7 @@ static bool is_json_only(const json_t *row, const char *key)
     return strcmp(key, JSON_ONLY_KEY) == 0 || strcmp(key, "repeated_params") == 0
            || strcmp(key, "ends_with_result") == 0
            || (strcmp(key, "next") == 0 && json_object_get(row, "trials") != NULL)
-           || (strcmp(key, "interrupted") == 0
+           || ((strcmp(key, "interrupted") == 0 || strcmp(key, "labels") == 0)
                && json_object_get(row, "run_id") != NULL);
 }
 

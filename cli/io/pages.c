@@ -61,7 +61,9 @@ static enum err_code read_page(struct pages *pages, json_t **rows_out, struct er
         return ERR_OK;
     }
     uint64_t page = pages->for_people && !pages->begun ? PAGE_ROWS_FIRST : PAGE_ROWS;
-    uint64_t rows = pages->left < page ? pages->left : page;
+    bool skips = pages->shared != NULL && pages->read < pages->shared->start;
+    uint64_t wanted = skips ? pages->shared->start - pages->read : pages->left;
+    uint64_t rows = wanted < page ? wanted : page;
     pages->begun = true;
     json_put_i64(pages->args, "max_results", (int64_t)rows);
     json_put_optional(pages->args, "page_token", pages->token);
@@ -76,6 +78,11 @@ static enum err_code read_page(struct pages *pages, json_t **rows_out, struct er
         return code;
     }
     json_t *found = json_object_get(answer, pages->member);
+    pages->read += json_array_size(found);
+    if (skips) {
+        pages->hidden += json_array_size(found);
+        json_array_clear(found);
+    }
     pages->hidden += pages->hides_internal ? internal_rows_hide(found, NULL) : 0;
     uint64_t len = json_array_size(found);
     mem_free(pages->token);
@@ -107,12 +114,13 @@ static void say_more(const struct pages *pages)
     if (pages->over || pages->token == NULL) {
         return;
     }
-    if (pages->for_people) {
+    if (pages->shared != NULL) {
+        pages->shared->next = pages->read;
+    } else if (pages->for_people) {
         output_say(
             "more rows are available: increase -n, or page through them with -o json");
     } else {
-        output_say("more rows are available: repeat the command with --page %s",
-                   pages->token);
+        output_say(PAGE_ADVICE "%s", pages->token);
     }
 }
 

@@ -12,6 +12,14 @@
 #include "base/json.h"
 #include "cli/io/io.h"
 
+#define PAGE_ADVICE "more rows are available: repeat the command with --page "
+
+/* One --page for several searches, as a number of rows to skip in each. */
+struct shared_page {
+    uint32_t start;
+    size_t next; /* 0: no search has more rows */
+};
+
 struct pages {
     struct look *look;         /* borrowed */
     const char *verb;          /* of store_query: such as search; … */
@@ -25,6 +33,8 @@ struct pages {
     bool for_people;           /* no token is said, unless they gave one */
     bool hides_internal;       /* see internal_rows.c; … */
     size_t hidden;             /* … the rows left out so far */
+    struct shared_page *shared; /* borrowed; NULL: --page is the token of this search */
+    size_t read;                /* rows so far, including skipped ones */
 };
 
 /* Reads the options; args may be added to. `also` is one more condition, or NULL. */

@@ -101,7 +101,8 @@ static int cmd_failures(const struct opts *opts)
     const struct list list = { .look = look,
                                .members = cause_columns,
                                .members_len = ARRAY_LEN(cause_columns) };
-    const struct sweep_listing listing = { opts, list, read_causes, print_causes };
+    const struct sweep_listing listing = { opts, list, read_causes, print_causes,
+                                           NULL };
     return sweep_listing_run(&listing, ref, format);
 }
 

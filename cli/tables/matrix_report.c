@@ -5,6 +5,7 @@
 #include "base/json_reader.h"
 #include "cli/io/interrupted.h"
 #include "cli/tables/table_text.h"
+#include "client/connection/sweep_list.h"
 #include "coordinator/engine/engine.h"
 #include "core/project_tags.h"
 #include "core/work_files.h"
@@ -13,7 +14,7 @@
 #define FINDINGS_CELLS_MAX 50
 #define PROBLEMS_MAX       10
 
-json_t *matrix_report_cells(struct look *look, const char *ref)
+static json_t *read_cells(struct look *look, const char *ref)
 {
     json_t *cells = NULL;
     IGNORE_ERR(look_ask(look, "cells", "ref", ref, &cells, NULL),
@@ -33,7 +34,7 @@ void matrix_report_list(struct look *look, const char *ref, struct strbuf *out)
         { "trials.running", "running", OUTPUT_RARE },
         { "trials.failed", "failed", OUTPUT_RARE },
     };
-    AUTO_JSON json_t *cells = matrix_report_cells(look, ref);
+    AUTO_JSON json_t *cells = read_cells(look, ref);
     interrupted_show(cells);
     strbuf_addc(out, '\n');
     output_rows(cells, columns, ARRAY_LEN(columns), OUTPUT_TABLE, output_width(), out);
@@ -41,46 +42,39 @@ void matrix_report_list(struct look *look, const char *ref, struct strbuf *out)
 
 /* ---- lists ---- */
 
-static void push_rows(const json_t *cell, const json_t *own, json_t *rows)
+static int print_sweeps(const struct sweep_listing *listing, const json_t *sweeps)
 {
-    for (size_t i = 0; i < json_array_size(own); i++) {
-        json_t *row = json_object_with("cell", json_text(cell, "name"));
-        IGNORE_ERR(json_object_update(row, json_array_get(own, i)), "both are objects");
-        json_push(rows, row);
-    }
-}
-
-static int print_cells(struct sweep_listing listing, const json_t *cells)
-{
-    struct opts unpaged = *listing.opts; /* or each cell would start a pager */
-    unpaged.values[OPT_QUIET] = "";
-    listing.opts = &unpaged;
     int status = 0;
-    bool goes_on = opt_given(&unpaged, OPT_COLUMNS); /* only some cells may have them */
-    for (size_t i = 0; i < json_array_size(cells) && (status == 0 || goes_on); i++) {
+    bool goes_on =
+        opt_given(listing->opts, OPT_COLUMNS); /* only some cells may have them */
+    for (size_t i = 0; i < json_array_size(sweeps) && (status == 0 || goes_on); i++) {
         AUTO_STRBUF struct strbuf heading = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        const json_t *cell = json_array_get(cells, i);
-        strbuf_addf(&heading, "%s%s:\n", i > 0 ? "\n" : "", json_text(cell, "name"));
+        const json_t *sweep = json_array_get(sweeps, i);
+        if (json_str(sweep, "name") != NULL) {
+            strbuf_addf(&heading, "%s%s:\n", i > 0 ? "\n" : "",
+                        json_text(sweep, "name"));
+        }
         int own = output_flush(&heading);
-        own = own == 0 ? listing.print(&listing, json_text(cell, "id")) : own;
+        own = own == 0 ? listing->print(listing, json_text(sweep, "id")) : own;
         status = own != 0 ? own : status;
     }
     return status;
 }
 
-static int export_cells(struct sweep_listing listing,
-                        const json_t *cells,
-                        enum output_format format)
+static int export_sweeps(struct sweep_listing listing,
+                         const json_t *sweeps,
+                         enum output_format format)
 {
     AUTO_JSON json_t *rows = json_array();
     struct err err = { 0 };
-    for (size_t i = 0; i < json_array_size(cells); i++) {
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
         AUTO_JSON json_t *own = NULL;
-        listing.list.of = json_text(json_array_get(cells, i), "id");
-        if (listing.read(&listing, listing.list.of, &own, &err) != ERR_OK) {
+        const char *id = json_text(json_array_get(sweeps, i), "id");
+        listing.list.of = listing.list.of != NULL ? id : NULL;
+        if (listing.read(&listing, id, &own, &err) != ERR_OK) {
             return output_fail(&err);
         }
-        push_rows(json_array_get(cells, i), own, rows);
+        sweep_list_add_rows(json_array_get(sweeps, i), own, rows);
     }
     return list_export(&listing.list, listing.opts, rows, format);
 }
@@ -89,20 +83,26 @@ int sweep_listing_run(const struct sweep_listing *listing,
                       const char *ref,
                       enum output_format format)
 {
-    AUTO_JSON json_t *cells = matrix_report_cells(listing->list.look, ref);
-    AUTO_JSON json_t *rows = NULL;
+    AUTO_JSON json_t *sweeps = sweep_list(listing->list.look, ref);
+    struct sweep_listing each = *listing;
+    struct opts opts = *listing->opts;
+    struct shared_page page = { .start = 0 };
     struct err err = { 0 };
-    /* A page belongs to one cell, and the query will ask for its name. */
-    if (json_array_size(cells) > 0 && !opt_given(listing->opts, OPT_PAGE)) {
-        return format == OUTPUT_TABLE ? print_cells(*listing, cells)
-                                      : export_cells(*listing, cells, format);
+    struct opt_reader r = { .opts = listing->opts, .err = &err };
+    if (json_array_size(sweeps) > 1) {
+        opt_u32(&r, OPT_PAGE, 0, &page.start);
+        opts.values[OPT_PAGE] = NULL;
+        opts.values[OPT_QUIET] = ""; /* or each would start a pager */
+        each.opts = &opts;
+        each.page = &page;
     }
-    if (format == OUTPUT_TABLE) {
-        return listing->print(listing, ref);
+    int status = r.code != ERR_OK         ? output_fail(&err)
+                 : format == OUTPUT_TABLE ? print_sweeps(&each, sweeps)
+                                          : export_sweeps(each, sweeps, format);
+    if (page.next != 0) {
+        output_say(PAGE_ADVICE "%zu", page.next);
     }
-    return listing->read(listing, ref, &rows, &err) == ERR_OK
-               ? list_export(&listing->list, listing->opts, rows, format)
-               : output_fail(&err);
+    return status;
 }
 
 /* ---- best trials ---- */
@@ -116,13 +116,13 @@ static void push_best(const json_t *cell, json_t *best, json_t *rows)
     } else if (json_object_get(json_array_get(trials, 0), "missed") != NULL) {
         output_say("no trial of %s meets all constraints", json_text(cell, "name"));
     }
-    push_rows(cell, trials, rows);
+    sweep_list_add_rows(cell, trials, rows);
 }
 
 enum err_code
 matrix_report_best(struct look *look, const json_t *args, json_t **out, struct err *err)
 {
-    AUTO_JSON json_t *cells = matrix_report_cells(look, json_text(args, "sweep"));
+    AUTO_JSON json_t *cells = read_cells(look, json_text(args, "sweep"));
     if (json_array_size(cells) == 0) {
         return look_query(look, "best", args, out, err);
     }
@@ -237,7 +237,7 @@ add_findings(struct look *look, const json_t *cell, json_t *args, json_t *notes)
 
 void matrix_report_caveats(struct look *look, const json_t *args)
 {
-    AUTO_JSON json_t *cells = matrix_report_cells(look, json_text(args, "sweep"));
+    AUTO_JSON json_t *cells = read_cells(look, json_text(args, "sweep"));
     AUTO_JSON json_t *of_cell = json_deep_copy(args);
     AUTO_JSON json_t *notes = json_object();
     for (size_t i = 0; i < json_array_size(cells) && i < FINDINGS_CELLS_MAX; i++) {
@@ -289,8 +289,7 @@ static void say_next(const struct final_report *report)
 
 bool matrix_report_warn(const struct final_report *report, const json_t *printed)
 {
-    AUTO_JSON json_t *cells =
-        matrix_report_cells(report->look, json_text(report->sweep, "id"));
+    AUTO_JSON json_t *cells = read_cells(report->look, json_text(report->sweep, "id"));
     AUTO_JSON json_t *warnings = json_object();
     AUTO_JSON json_t *problems = json_object();
     bool is_complete = json_array_size(cells) > 0;

@@ -3,11 +3,10 @@
 #ifndef CLI_TABLES_MATRIX_REPORT_H
 #define CLI_TABLES_MATRIX_REPORT_H
 
+#include "cli/io/pages.h"
 #include "cli/tables/tables.h"
 
-/* The current cells, as the query `cells` has them; owned. Only a matrix has any. */
-json_t *matrix_report_cells(struct look *look, const char *ref) MUST_USE;
-/* Appends them as a table. */
+/* Appends the current cells as a table. */
 void matrix_report_list(struct look *look, const char *ref, struct strbuf *out);
 /* The query `best`. For a matrix it lists the best of each cell, with its name in
  * `cell`. */
@@ -28,6 +27,7 @@ struct sweep_listing {
                           struct err *err);
     /* For people; returns the exit status. */
     int (*print)(const struct sweep_listing *self, const char *sweep);
+    struct shared_page *page; /* set by sweep_listing_run; see struct pages */
 };
 /* Runs it and returns the exit status. The cells of a matrix are printed under
  * headings, or exported as one list with their names in `cell`. */

@@ -5,6 +5,7 @@
  * The walk keeps no stack, so the key of the next run is enough to continue it,
  * and each run costs a few index lookups. It never enters the root again, so it ends
  * even if a damaged store has a cycle of parents. */
+#include "store/query/cell_labels.h"
 #include "store/query/query.h"
 
 struct walk {
@@ -157,6 +158,7 @@ json_t *query_descendants(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_REF struct ref root = ref_find(reader, text);
     walk.root = walk.run = root.run;
+    cell_labels_apply(walk.db, root.run, &search.filter);
     if (search.token != NULL) {
         walk_resume(&walk, search.token);
     } else if (!with_root) {

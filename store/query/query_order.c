@@ -4,6 +4,7 @@
  * returns the rows of given trials. With `best`, trials are sorted best first, and
  * `ranked` says how many of them can be called the best. */
 
+#include "store/query/cell_labels.h"
 #include "store/query/internal.h"
 
 /* Rows asked for at once: a few screens. */
@@ -206,6 +207,7 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
     search.parent = subject.run;
+    cell_labels_apply(&reader->db, subject.run, &search.filter);
     /* The first screen comes from an index at once; all of them take longer. */
     if (json_object_get(args->object, "max_results") == NULL) {
         search.max = TRIALS_MAX;

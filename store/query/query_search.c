@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "base/json_reader.h"
+#include "store/query/cell_labels.h"
 
 /* MLflow's limits and default. */
 #define PAGE_RUNS_MAX     50000
@@ -138,6 +139,7 @@ json_t *query_search(struct store_reader *reader, struct json_reader *args)
     AUTO_REF struct ref below_ref = ref_find(reader, below);
     search.parent = parent_ref.run;
     search.below = below_ref.run;
+    cell_labels_apply(&reader->db, search.parent, &search.filter);
     return answer(reader, &search, "runs", SQL_RUN_ONE, push_runs);
 }
 
@@ -187,16 +189,18 @@ json_t *query_search_trials(struct store_reader *reader, struct json_reader *arg
     AUTO_SUBJECT struct subject subject;
     subject_open(reader, &given, &subject);
     search.parent = subject.run;
-    if (search.best_first) {
-        return page_best_first(&subject, &search, metrics);
-    }
-    if (subject.members != NULL) {
+    cell_labels_apply(&reader->db, subject.run, &search.filter);
+    if (subject.members != NULL && !search.best_first) {
         return members_search_page(&subject, &search, metrics);
     }
-    if (search.order.keys.len == 0) {
+    if (search.order.keys.len == 0 && !search.best_first) {
         DB_TRY(&reader->db, filter_order_parse(search.of, STR_LIT("number"),
                                                &search.order, &reader->db.failure));
     }
-    return answer(reader, &search, "trials", SQL_TRIAL_ONE,
-                  metrics ? push_trials_measured : push_trials);
+    json_t *page = search.best_first
+                       ? page_best_first(&subject, &search, metrics)
+                       : answer(reader, &search, "trials", SQL_TRIAL_ONE,
+                                metrics ? push_trials_measured : push_trials);
+    cell_labels_put(&reader->db, subject.run, json_object_get(page, "trials"));
+    return page;
 }

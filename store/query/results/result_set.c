@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* result_set.c – chooses the objective, and decides which runs are results. */
+#include "store/query/cell_labels.h"
 #include "store/query/results/results.h"
 
 #include <math.h>
@@ -343,10 +344,16 @@ static void apply_clause(struct result_set *set, const struct filter_clause *cla
     AUTO_STMT struct stmt test = sql_open(&sql, &set->reader->db);
     for (size_t i = 0; i < set->results.runs.len && db_ok(&set->reader->db); i++) {
         struct result_run *run = set->results.runs.ptr[i];
-        if (run->counts) {
+        const struct result_run *tested = tested_run(run, param);
+        bool is_sweep = tested->repeat == 0 && tested->name == NULL;
+        const struct result_value *label =
+            is_sweep && param != NULL ? value_list_find(&tested->values, param) : NULL;
+        if (run->counts && label != NULL) {
+            run->counts = cell_label_matches(&set->reader->db, label->text, clause);
+        } else if (run->counts) {
             stmt_again(&test);
             sql_bind(&sql, &test);
-            bind_u64(&test, tested_run(run, param)->key);
+            bind_u64(&test, tested->key);
             run->counts = stmt_i64(&test, 0) != 0;
         }
     }

@@ -13,6 +13,7 @@ from lab import Lab, equal, main
 # `acc` is best at x = peak, and `loss` at x = 1. The method is only a label.
 PROGRAM = """[ $1 != 0 ] || { echo no such data >&2; exit 1; }
 echo val_acc=$(($1 - ($2 - $3) * ($2 - $3))) test_acc=$(($1 + $3)) loss=$3
+echo $3 >"$WINNOW_ARTIFACTS/x.txt"
 """
 METHODS = "{wide: {params: {peak: 3}}, deep: {params: {peak: 2}%s}}"
 PEAKS = {"wide": 3, "deep": 2}
@@ -64,14 +65,14 @@ def reading(lab: Lab) -> None:
     rows = csv.DictReader(io.StringIO(lab.winnow("export", "m").out))
     equal(sorted((row["params.method"], row["params.size"], row["params.x"]) for row in rows),
           sorted(itertools.product(PEAKS, ("10", "20"), "123")))
-    for command in ("compare m m", "project m", "artifacts m"):
+    for command in ("compare m m", "project m"):
         lab.fails(*command.split(), says=["is a matrix"])
     assert "explains its cell m." in lab.winnow("explain", "m").err
     rows = csv.DictReader(io.StringIO(lab.winnow("trials", "m", "-o", "csv").out))
     equal(sorted((row["cell"], row["params.x"]) for row in rows),
           sorted(itertools.product(cells, "123")))
     equal([part.split(":")[0] for part in lab.winnow("trials", "m").out.split("\n\n")], list(cells))
-    for command in ("trials m --page 1", "importance m", "logs m", "show m/best"):
+    for command in ("importance m", "show m/best"):
         lab.fails(*command.split(), says="m.wide.20")
 
     url = lab.tracking()[-1]
@@ -83,6 +84,39 @@ def reading(lab: Lab) -> None:
           ("FINISHED", max(cell["end_time"] for cell in children)))
     for cell in children:
         equal(len(search(url, f"tags.mlflow.parentRunId = '{cell['run_id']}'")), 3)
+
+
+def files_logs_pages_and_labels(lab: Lab) -> None:
+    lab.winnow("run", write(lab, [10]), "--http", "none")
+    cells = {f"m.{method}.10": peak for method, peak in PEAKS.items()}
+    trials = sorted(f"{cell}/{number}" for cell in cells for number in range(3))
+    for options in ([], ["-f"]):
+        equal(sorted(line.split(":")[0] for line in lab.winnow("logs", "m", *options).out.splitlines()),
+              trials)
+    assert "m.deep.10: val_acc=10 test_acc=12" in lab.winnow("logs", "m/best").out
+    equal(sorted(f"{row['cell']}/{row['trial']}" for row in lab.json("artifacts", "m")), trials)
+    lab.winnow("artifacts", "m", "--to", "all")
+    equal(sorted(int(lab.read(f"all/{trial}/x.txt")) for trial in trials), [1, 1, 2, 2, 3, 3])
+    lab.winnow("artifacts", "m/best", "x.txt", "--to", "best")
+    equal({cell: int(lab.read(f"best/{cell}/x.txt")) for cell in cells}, cells)
+    for ref in ("m", "m/best"):
+        equal({row["cell"]: row["value"] for row in lab.json("metrics", ref, "loss")}, cells)
+        equal({row["cell"]: row["value"] for row in lab.json("metrics", ref) if row["key"] == "loss"},
+              cells)
+    lab.fails("metrics", "m", "los", status=None, says="has no metric")
+
+    first = lab.winnow("trials", "m", "-n", "2", "-o", "json")
+    rest = lab.winnow("trials", "m", "-n", "2", "-o", "json", "--page", first.err.split()[-1])
+    equal(sorted(f"{row['cell']}/{row['number']}" for page in (first, rest) for row in json.loads(page.out)),
+          trials)
+    equal(rest.err, "")
+
+    for condition in ("= 'deep'", "!= 'wide'", "LIKE 'd%'", "IN ('deep')"):
+        for command in ("trials m -o csv", "trials m -o csv --order-by best", "export m",
+                        "export m --descendants"):
+            out = lab.winnow(*command.split(), "--filter", f"params.method {condition}").out
+            equal([row["params.method"] for row in csv.DictReader(io.StringIO(out))], ["deep"] * 3)
+    assert lab.winnow("trials", "m", "-o", "csv").out.splitlines()[0].endswith(",params.method")
 
 
 def failed_and_removed_cells(lab: Lab) -> None:
@@ -125,4 +159,5 @@ def own_objectives_and_confirmation(lab: Lab) -> None:
           [{"mean": mean, "std": 0, "runs": 5} for mean in (13, 11)])
 
 
-main(reading, failed_and_removed_cells, cells_without_trials, own_objectives_and_confirmation)
+main(reading, failed_and_removed_cells, cells_without_trials, own_objectives_and_confirmation,
+     files_logs_pages_and_labels)
