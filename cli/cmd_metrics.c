@@ -39,7 +39,7 @@ struct reading {
     json_t *args;
     const json_t *runs; /* see sweep_list_runs */
     size_t run, offset; /* of the next page */
-    size_t visited;     /* runs; a table reads them twice, and must warn only once */
+    size_t lacking;     /* runs without the metric */
 };
 
 static enum err_code read_run(const struct reading *self, json_t *rows, struct err *err)
@@ -59,18 +59,15 @@ next_points(void *ctx, size_t from, json_t **rows_out, struct err *err)
     struct reading *self = ctx;
     size_t runs = json_array_size(self->runs);
     if (from == 0) {
-        self->run = self->offset = 0;
+        self->run = self->offset = self->lacking = 0;
     }
     *rows_out = json_array();
     json_put_i64(self->args, "limit", PAGE_POINTS);
     for (; self->run < runs; self->run++, self->offset = 0) {
         json_put_i64(self->args, "offset", (int64_t)self->offset);
         enum err_code code = read_run(self, *rows_out, err);
-        bool is_skipped = code == ERR_NOTFOUND && (from > 0 || self->run + 1 < runs);
-        if (is_skipped && self->run >= self->visited) {
-            output_say("%s", err->msg);
-            self->visited = self->run + 1;
-        } else if (!is_skipped && (code != ERR_OK || json_array_size(*rows_out) > 0)) {
+        bool is_skipped = code == ERR_NOTFOUND && ++self->lacking < runs;
+        if (!is_skipped && (code != ERR_OK || json_array_size(*rows_out) > 0)) {
             self->offset += json_array_size(*rows_out);
             return code;
         }
@@ -132,8 +129,14 @@ static int cmd_metrics(const struct opts *opts)
                                         .columns_len = ARRAY_LEN(metric_columns) };
     int status = 0;
     json_put_str(args, "key", opts->args[1]);
-    return output_pages(&pages, format, &status, &err) == ERR_OK ? status
-                                                                 : output_fail(&err);
+    if (output_pages(&pages, format, &status, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    if (reading.lacking > 0) {
+        output_say("'%s' is missing in %zu of %zu cells", opts->args[1],
+                   reading.lacking, json_array_size(runs));
+    }
+    return status;
 }
 
 /* clang-format off */

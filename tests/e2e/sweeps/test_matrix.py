@@ -72,7 +72,7 @@ def failed_cells_run_again(lab: Lab) -> None:
     lab.write("broken-a", "")
     equal(ran_by(lab, "run", write(lab, "b, a"), status=1), runs("ab"))
     equal(table(lab), {"b flat": 110, "b deep": 210})
-    assert "lists: paper.a.flat" in lab.winnow("logs", "paper", status=2).err
+    assert "lists: paper.a.flat" in lab.winnow("importance", "paper", status=2).err
     lab.write("p/t.sh", lab.read("p/t.sh").replace("broken", "fixed").replace("here", "new"))
     equal(ran_by(lab, "run", write(lab, "b, a")), runs("a", place="new"))
     equal(len(table(lab)), 4)
