@@ -344,13 +344,16 @@ static void apply_clause(struct result_set *set, const struct filter_clause *cla
     AUTO_STMT struct stmt test = sql_open(&sql, &set->reader->db);
     for (size_t i = 0; i < set->results.runs.len && db_ok(&set->reader->db); i++) {
         struct result_run *run = set->results.runs.ptr[i];
+        if (!run->counts) {
+            continue;
+        }
         const struct result_run *tested = tested_run(run, param);
         bool is_sweep = tested->repeat == 0 && tested->name == NULL;
         const struct result_value *label =
             is_sweep && param != NULL ? value_list_find(&tested->values, param) : NULL;
-        if (run->counts && label != NULL) {
+        if (label != NULL) {
             run->counts = cell_label_matches(&set->reader->db, label->text, clause);
-        } else if (run->counts) {
+        } else {
             stmt_again(&test);
             sql_bind(&sql, &test);
             bind_u64(&test, tested->key);
