@@ -133,6 +133,8 @@ struct attempt {
     struct list_node queue_node; /* in core.queue or sweep.prefetched */
     struct list_node place_node; /* in sweep.places: ended, its place not taken */
     bool prefetch;
+    bool has_seed; /* as in msg_assign */
+    uint32_t seed;
     double *x;
     size_t x_len;
     uint64_t gpu_mask;
@@ -147,9 +149,7 @@ struct attempt {
     bool is_bound;         /* to those CPUs: */
     struct cpu_set bound;  /* taken from core.cpus */
     bool fresh;            /* starts with an empty checkpoint folder */
-    bool has_seed;         /* as in msg_assign */
-    uint32_t seed;
-    bool drop_checkpoint; /* the coordinator does not need the folder here any more */
+    bool drop_checkpoint;  /* the coordinator does not need the folder here any more */
     enum attempt_stop stop;
     char *stop_cause;
     char *advice;         /* why the pruner advises it to stop; NULL: it does not */

@@ -181,7 +181,7 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
         trial_drop_curve(attempt->trial); /* of attempts before */
     }
     const struct agent *before = trial_holder(attempt->trial);
-    if (before != NULL && before != attempt->agent) {
+    if (joined != NULL && before != NULL && before != attempt->agent) {
         trial_leave_files(attempt->trial); /* what is left there */
         joined->let_go = false;
     }
