@@ -29,6 +29,7 @@ static void hold_fini(struct hold *hold)
 {
     json_decref(hold->strings);
     json_decref(hold->sweeps);
+    json_decref(hold->cells);
     json_decref(hold->warnings);
     json_decref(hold->tasks);
     vec_destroy_all(&hold->calls, pool_call_destroy);

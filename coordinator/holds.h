@@ -19,10 +19,11 @@ struct hold {
     struct pool_setting setting; /* borrows from the next two */
     json_t *strings;
     char *shell;
-    json_t *sweeps;                /* the ids that its last request named */
-    json_t *warnings;              /* not sent yet: {"line", "text"?} */
-    json_t *tasks;                 /* not acknowledged; NULL: the command takes none */
-    int64_t tasks_taken;           /* acknowledged */
+    json_t *sweeps;      /* the ids that its last request named */
+    json_t *cells;       /* of a matrix among them, as {id: true}; NULL: all */
+    json_t *warnings;    /* not sent yet: {"line", "text"?} */
+    json_t *tasks;       /* not acknowledged; NULL: the command takes none */
+    int64_t tasks_taken; /* acknowledged */
     VEC(struct pool_call *) calls; /* not answered */
     bool is_waiting;               /* for the response to … */
     uint64_t request;              /* … this request */

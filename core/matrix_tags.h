@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* matrix_tags.h – how a matrix is stored: as a plain run, with a sweep below it for
  * each cell. Its current cells are the newest sweep of each TAG_CELL, unless that is
- * marked as removed. */
+ * marked as removed.
+ *
+ * The client decides which stored sweep a cell of the file continues
+ * (core/spec/cell_match.h), and names it in ev_submit.cell. In one step, the engine
+ * makes that sweep the current one of the submitted TAG_CELL and gives it the file's
+ * name. Sweeps that would hide it, or reappear in its former place, are marked as
+ * removed and get CELL_UNLABELLED. They keep running until the client relabels or stops
+ * them. */
 #ifndef CORE_MATRIX_TAGS_H
 #define CORE_MATRIX_TAGS_H
 
@@ -9,8 +16,12 @@
 
 /* Of the parent: a JSON array of the keys, in the file's order. */
 #define TAG_MATRIX "winnow.matrix"
+/* Of the parent: a JSON object with an array of labels for each key, in the file's
+ * order. Without it, cells are in the order in which their labels first appeared. */
+#define TAG_MATRIX_ORDER "winnow.matrix.order"
 /* Of a cell: a JSON object of its values as strings, with sorted keys. */
-#define TAG_CELL "winnow.cell"
+#define TAG_CELL        "winnow.cell"
+#define CELL_UNLABELLED "{}"
 /* The name of its matrix. */
 #define TAG_CELL_OF "winnow.cell.of"
 /* Only from earlier releases: a hash of the scripts with which it started. */

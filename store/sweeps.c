@@ -8,9 +8,11 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "base/owned.h"
 #include "base/text.h"
+#include "base/yaml.h"
 #include "store/matrix.h"
 
 static enum run_status sweep_status(enum sweep_state state)
@@ -38,7 +40,7 @@ void matrix_update_status(struct db *db, uint64_t matrix)
     }
     bool has_ended = stmt_u64(stmt_of(db, SQL_CELL_OPEN, matrix)) == 0;
     enum sweep_state state = has_ended ? SWEEP_FINISHED : SWEEP_RUNNING;
-    struct stmt *cell = stmt_of(db, SQL_CELLS_CURRENT, matrix);
+    struct stmt *cell = stmt_of(db, SQL_CELLS_BY_AGE, matrix);
     while (has_ended && stmt_next(cell)) {
         state = matrix_state_add(state, (enum sweep_state)col_u32(cell, CELL_STATE));
     }
@@ -80,6 +82,39 @@ static void restore_experiment(struct db *db, int64_t experiment, struct wall ti
     }
 }
 
+/* As parameters of its run, a cell's values are visible to filters and MLflow clients.
+ */
+static void put_cell_params(struct store *store, uint64_t run, const char *text)
+{
+    AUTO_JSON json_t *values = json_loads(text, 0, NULL);
+    const char *name = NULL;
+    json_t *value = NULL;
+    stmt_do(stmt_of(&store->db, SQL_CELL_PARAMS_DELETE, run));
+    json_object_foreach(values, name, value)
+    {
+        int64_t key = names_key(store, name);
+        struct stmt *stmt = stmt_of(&store->db, SQL_PARAM_INSERT, run);
+        bind_i64(stmt, key);
+        bind_i64(stmt, VALUE_NONE);
+        bind_text(stmt, text_or(json_string_value(value), ""));
+        stmt_do(stmt);
+    }
+}
+
+/* The name in a cell's file changes with its labels. */
+static void follow_name(struct db *db, uint64_t run, const char *text)
+{
+    static const enum sql_id updates[] = { SQL_CELL_RUNS_RENAME, SQL_CELL_RENAME };
+    AUTO_YAML struct yaml_node *root = NULL;
+    IGNORE_ERR(yaml_parse(text, strlen(text), "", &root, NULL), "the name then stays");
+    const struct yaml_node *name = yaml_get(root, "name");
+    for (size_t i = 0; name != NULL && i < ARRAY_LEN(updates); i++) {
+        struct stmt *stmt = stmt_of(db, updates[i], run);
+        bind_text(stmt, name->text);
+        stmt_do(stmt);
+    }
+}
+
 /* Sets each tag of the run; one without a value is removed. */
 static void put_sweep_tags(struct store *store,
                            uint64_t run,
@@ -88,6 +123,9 @@ static void put_sweep_tags(struct store *store,
 {
     for (size_t i = 0; i < len; i++) {
         bool removed = tags[i].value == NULL;
+        if (!removed && strcmp(tags[i].name, TAG_CELL) == 0) {
+            put_cell_params(store, run, tags[i].value);
+        }
         int64_t key = names_key(store, tags[i].name);
         struct stmt *stmt =
             stmt_of(&store->db, removed ? SQL_TAG_DELETE : SQL_TAG_PUT, run);
@@ -167,6 +205,9 @@ void sweeps_edited(struct store *store, const struct record *record)
     stmt_do(stmt);
     insert_revision(store, record, edited);
     put_sweep_tags(store, record->run_key, edited->tags, edited->tags_len);
+    if (matrix_of_cell(&store->db, record->run_key) != 0) {
+        follow_name(&store->db, record->run_key, text_or(edited->text, ""));
+    }
 }
 
 void sweeps_project(struct store *store, const struct record *record)

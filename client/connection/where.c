@@ -610,7 +610,11 @@ json_t *where_submit_args(const struct ev_submit *submit)
     json_put_optional(args, "directory", submit->directory);
     json_put_optional(args, "imports", submit->imports);
     json_put_optional(args, "imports_error", submit->imports_error);
+    json_put_optional(args, "cell", submit->cell);
     json_put_bool(args, "new", submit->force_new);
+    if (submit->only_relabels) {
+        json_put_bool(args, "only_relabel", true);
+    }
     if (submit->reserve) {
         json_put_bool(args, "reserve", true);
     }

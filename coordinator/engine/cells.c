@@ -63,20 +63,30 @@ void cells_destroy(struct cells *cells)
     mem_free(cells);
 }
 
+/* After a cell has gained or lost these values. */
+static void find_newest(struct cells *cells, const char *values)
+{
+    struct sweep *newest = NULL;
+    for (size_t i = cells->all.len; i-- > 0;) {
+        struct sweep *cell = cells->all.ptr[i];
+        if (strcmp(cell->cell, values) == 0) {
+            cell->is_superseded = newest != NULL;
+            newest = newest != NULL ? newest : cell;
+        }
+    }
+    map_str_set(&cells->newest, str_from(values), newest);
+}
+
 void cell_leave(struct engine *engine, const struct sweep *cell)
 {
     struct cells *cells = cell->matrix;
-    struct sweep *newest = NULL;
     for (size_t i = cells->all.len; i-- > 0;) {
         if (cells->all.ptr[i] == cell) {
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_remove_at(&cells->all, i);
-        } else if (newest == NULL && strcmp(cells->all.ptr[i]->cell, cell->cell) == 0) {
-            newest = cells->all.ptr[i];
-            newest->is_superseded = false;
         }
     }
-    map_str_set(&cells->newest, str_from(cell->cell), newest);
+    find_newest(cells, cell->cell);
     if (cells->all.len == 0) {
         if (heap_node_is_queued(&cells->rest_node)) {
             heap_remove(&engine->resting, &cells->rest_node);
@@ -85,11 +95,18 @@ void cell_leave(struct engine *engine, const struct sweep *cell)
     }
 }
 
-void cell_read_removed(struct sweep *sweep, const struct rec_note *tags, size_t len)
+void cell_read_tags(struct sweep *sweep, const struct rec_note *tags, size_t len)
 {
     const char *value = tag_value(tags, len, TAG_CELL_REMOVED);
     if (value != NULL) {
         sweep->is_removed = strcmp(value, "true") == 0;
+    }
+    const char *values = tag_value(tags, len, TAG_CELL);
+    if (values != NULL && sweep->matrix != NULL) {
+        AUTO_FREE char *former = sweep->cell;
+        sweep->cell = mem_strdup(values);
+        find_newest(sweep->matrix, former);
+        find_newest(sweep->matrix, values);
     }
 }
 
@@ -99,21 +116,69 @@ bool origin_removes_cell(const struct origin *origin)
     return value != NULL && strcmp(value, "true") == 0;
 }
 
+static void record_tags(struct engine *engine,
+                        const struct sweep *cell,
+                        const char *values,
+                        bool is_removed,
+                        struct effects *effects)
+{
+    struct rec_note tags[2];
+    size_t len = 0;
+    if (values != NULL) {
+        tags[len++] =
+            (struct rec_note){ .kind = NOTE_TAG, .name = TAG_CELL, .value = values };
+    }
+    tags[len++] = (struct rec_note){ .kind = NOTE_TAG,
+                                     .name = TAG_CELL_REMOVED,
+                                     .value = is_removed ? "true" : "false" };
+    struct record record = { .kind = REC_PROJECT,
+                             .key.sweep = cell->key,
+                             .run_key = cell->run_key,
+                             .as.project = { .tags = tags, .tags_len = len } };
+    engine_emit(engine, effects, &record);
+}
+
 void cell_set_removed(struct engine *engine,
                       const struct sweep *cell,
                       bool is_removed,
                       struct effects *effects)
 {
-    struct rec_note tag = { .kind = NOTE_TAG,
-                            .name = TAG_CELL_REMOVED,
-                            .value = is_removed ? "true" : "false" };
-    struct record record = { .kind = REC_PROJECT,
-                             .key.sweep = cell->key,
-                             .run_key = cell->run_key,
-                             .as.project = { .tags = &tag, .tags_len = 1 } };
     if (cell->is_removed != is_removed) {
-        engine_emit(engine, effects, &record);
+        record_tags(engine, cell, NULL, is_removed, effects);
     }
+}
+
+void cell_make_current(struct engine *engine,
+                       const struct sweep *cell,
+                       const struct origin *origin,
+                       struct effects *effects)
+{
+    const char *values = tag_value(origin->tags, origin->tags_len, TAG_CELL);
+    if (cell_is_current(cell) && strcmp(cell->cell, values) == 0) {
+        return;
+    }
+    for (size_t i = 0; i < cell->matrix->all.len; i++) {
+        const struct sweep *other = cell->matrix->all.ptr[i];
+        bool would_reappear = other->key < cell->key && !other->is_removed
+                              && strcmp(other->cell, cell->cell) == 0;
+        if (other != cell && !other->leaving
+            && (would_reappear || strcmp(other->cell, values) == 0)) {
+            record_tags(engine, other, CELL_UNLABELLED, true, effects);
+        }
+    }
+    record_tags(engine, cell, values, false, effects);
+}
+
+struct sweep *cell_find_by_id(const struct engine *engine,
+                              const struct origin *origin,
+                              const char *id)
+{
+    const char *parent = text_or(parent_of(origin->tags, origin->tags_len), "");
+    struct sweep *cell = engine_sweep_by_run(engine, id);
+    return cell != NULL && cell->matrix != NULL
+                   && strcmp(cell->matrix->id.hex, parent) == 0
+               ? cell
+               : NULL;
 }
 
 bool cell_find(const struct engine *engine,

@@ -25,13 +25,22 @@ void cell_join(struct engine *engine,
 /* For a cell that is deleted. The matrix goes with its last one. */
 void cell_leave(struct engine *engine, const struct sweep *cell);
 void cells_destroy(struct cells *cells);
-void cell_read_removed(struct sweep *sweep, const struct rec_note *tags, size_t len);
+void cell_read_tags(struct sweep *sweep, const struct rec_note *tags, size_t len);
 bool origin_removes_cell(const struct origin *origin);
 /* Records TAG_CELL_REMOVED if it changes. */
 void cell_set_removed(struct engine *engine,
                       const struct sweep *cell,
                       bool is_removed,
                       struct effects *effects);
+/* Makes it the current cell of the origin's TAG_CELL. */
+void cell_make_current(struct engine *engine,
+                       const struct sweep *cell,
+                       const struct origin *origin,
+                       struct effects *effects);
+/* NULL unless the tags are those of a cell, and `id` is a sweep of the same matrix. */
+struct sweep *cell_find_by_id(const struct engine *engine,
+                              const struct origin *origin,
+                              const char *id);
 /* Whether the tags are those of a cell. *out is the newest with its values, or NULL. */
 bool cell_find(const struct engine *engine,
                const struct origin *origin,

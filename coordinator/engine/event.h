@@ -115,6 +115,10 @@ struct ev_submit {
      * as for STEER_IMPORT, or why it could not be read. Both may be NULL. */
     const char *imports;
     const char *imports_error;
+    /* For a cell of a matrix; see core/matrix_tags.h. */
+    const char
+        *cell; /* id of the sweep to continue; NULL: the newest of its TAG_CELL */
+    bool only_relabels; /* that sweep keeps its file, state and holder */
 };
 
 enum steer_verb {

@@ -22,13 +22,15 @@ static bool explains_better(const struct sweep_summary *a,
 
 static void select_cells(const struct engine *engine,
                          const struct cells *cells,
+                         const json_t *only,
                          struct sweep_selection *out)
 {
     struct sweep_summary sum = { .live = 0 };
     bool is_bounded = true;
     for (size_t i = 0; i < cells->all.len; i++) {
         struct sweep_summary cell;
-        if (!cell_is_current(cells->all.ptr[i])) {
+        if (!cell_is_current(cells->all.ptr[i])
+            || (only != NULL && !json_flag(only, cells->all.ptr[i]->run_id.hex))) {
             continue;
         }
         engine_summary(engine, cells->all.ptr[i]->key, &cell);
@@ -57,11 +59,19 @@ static void select_cells(const struct engine *engine,
 struct sweep_selection
 engine_select(const struct engine *engine, uint32_t key, const char *ref)
 {
+    return engine_select_among(engine, key, ref, NULL);
+}
+
+struct sweep_selection engine_select_among(const struct engine *engine,
+                                           uint32_t key,
+                                           const char *ref,
+                                           const json_t *only)
+{
     const struct sweep *sweep = engine_sweep(engine, key);
     struct sweep_selection selection = { .is_matrix = ref_means_matrix(sweep, ref) };
     engine_summary(engine, key, &selection.summary);
     if (selection.is_matrix) {
-        select_cells(engine, sweep->matrix, &selection);
+        select_cells(engine, sweep->matrix, only, &selection);
     } else {
         vec_push(&selection.keys, key);
     }

@@ -18,6 +18,11 @@ struct sweep_selection {
 /* `key` was found by `ref`. With NULL, a cell means its matrix. */
 struct sweep_selection
 engine_select(const struct engine *engine, uint32_t key, const char *ref) MUST_USE;
+/* The same with only some cells of a matrix: `only` is {id: true}, or NULL for all. */
+struct sweep_selection engine_select_among(const struct engine *engine,
+                                           uint32_t key,
+                                           const char *ref,
+                                           const json_t *only) MUST_USE;
 void sweep_selection_fini(struct sweep_selection *selection);
 #define AUTO_SWEEP_SELECTION CLEANUP(sweep_selection_fini)
 /* Adds "cells" and "cells_done" for a matrix. */

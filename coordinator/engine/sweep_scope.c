@@ -92,7 +92,8 @@ static bool has_name(const struct sweep *sweep, const char *name, bool or_matrix
 }
 
 /* The newest sweep of that name or, for NULL, the newest that is not internal. Prefers
- * sweeps that are not internal, then the caller's own, then (for NULL) originals. */
+ * sweeps that are not internal, then the caller's own, then originals (for NULL) or
+ * cells that are not removed. */
 static struct sweep *find_newest(const struct engine *engine,
                                  const struct sweep_scope *scope,
                                  const char *name,
@@ -108,7 +109,10 @@ static struct sweep *find_newest(const struct engine *engine,
         }
         int rank = is_internal(sweep) ? 0 : 4;
         rank += sweep_is_own(engine, sweep, scope != NULL ? scope->user : NULL) ? 2 : 0;
-        rank += name == NULL && !is_repetition(sweep) ? 1 : 0;
+        bool yields = name == NULL
+                          ? is_repetition(sweep)
+                          : sweep->is_removed && strcmp(sweep->spec->name, name) == 0;
+        rank += yields ? 0 : 1;
         if (rank >= best_rank) {
             newest = sweep;
             best_rank = rank;

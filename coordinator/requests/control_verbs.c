@@ -99,6 +99,8 @@ enum err_code on_submit(const struct request *request, struct err *err)
         json_read_opt_str(&r, "holder", &holder);
         submit.holder = holder != NULL ? holder_id(holder) : 0;
     }
+    json_read_opt_str(&r, "cell", &submit.cell);
+    json_read_opt_bool(&r, "only_relabel", &submit.only_relabels);
     json_read_opt_bool(&r, "study", &submit.command_optional);
     json_read_opt_str(&r, "imports", &submit.imports);
     json_read_opt_str(&r, "imports_error", &submit.imports_error);

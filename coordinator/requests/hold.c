@@ -7,6 +7,7 @@
  *     → {"pid", "on_demand", "interrupted", "shared_pools", "http"?,
  *        "connect"?: for pool agents, "gives_tasks": it accepts reports}
  *   hold {"do": "poll", "command", "holder", "sweeps": ids, "adopted": ids,
+ *         "cells"?: {id: true}, to hold only these of a matrix in "sweeps",
  *         "pool"?: one to add, "wait"?: until a sweep has ended or a timeout,
  *         the flags of struct ev_hold, "report"?} → see hold_respond
  *   hold {"do": "report", "report"} → {"tasks"}  see coordinator/hold_tasks.h
@@ -86,21 +87,25 @@ static void put_summary(const struct sweep_selection *selection, json_t *out)
 }
 
 /* It has no keys if the sweep has been removed. */
-static struct sweep_selection select_id(const struct coordinator *c, const json_t *id)
+static struct sweep_selection
+select_id(const struct coordinator *c, const json_t *id, const json_t *cells)
 {
     const char *ref = text_or(json_string_value(id), "");
     uint32_t key = 0;
     return run_id_is_valid(ref)
                    && engine_find_sweep(c->engine, ref, &key, NULL) == ERR_OK
-               ? engine_select(c->engine, key, ref)
+               ? engine_select_among(c->engine, key, ref, cells)
                : (struct sweep_selection){ .is_matrix = false };
 }
 
-static void find_sweeps(const struct coordinator *c, const json_t *ids, sweep_list *out)
+static void find_sweeps(const struct coordinator *c,
+                        const json_t *ids,
+                        const json_t *cells,
+                        sweep_list *out)
 {
     for (size_t i = 0; i < json_array_size(ids); i++) {
         AUTO_SWEEP_SELECTION struct sweep_selection found =
-            select_id(c, json_array_get(ids, i));
+            select_id(c, json_array_get(ids, i), cells);
         for (size_t k = 0; k < found.keys.len; k++) {
             vec_push(out, found.keys.ptr[k]);
         }
@@ -112,7 +117,7 @@ static json_t *named_sweeps(const struct coordinator *c, const struct hold *hold
     json_t *rows = json_array();
     for (size_t i = 0; i < json_array_size(hold->sweeps); i++) {
         AUTO_SWEEP_SELECTION struct sweep_selection found =
-            select_id(c, json_array_get(hold->sweeps, i));
+            select_id(c, json_array_get(hold->sweeps, i), hold->cells);
         if (found.keys.len > 0) {
             json_t *row = json_object();
             put_summary(&found, row);
@@ -290,9 +295,11 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     struct ev_hold ev = { .command = (uint64_t)json_read_i64(r, "command"),
                           .holder = holder_id(name) };
     const json_t *sweeps = json_read_array(r, "sweeps");
-    find_sweeps(c, sweeps, &keys);
+    const json_t *cells = NULL;
+    json_read_opt_object(r, "cells", &cells);
+    find_sweeps(c, sweeps, cells, &keys);
     size_t named_len = keys.len;
-    find_sweeps(c, json_read_array(r, "adopted"), &keys);
+    find_sweeps(c, json_read_array(r, "adopted"), NULL, &keys);
     ev.sweeps = keys.ptr;
     ev.sweeps_len = keys.len;
     ev.adopted_len = keys.len - named_len;
@@ -324,6 +331,8 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     hold->name = mem_strdup(name);
     json_decref(hold->sweeps);
     hold->sweeps = json_deep_copy(sweeps);
+    json_decref(hold->cells);
+    hold->cells = json_deep_copy(cells);
     request->session->requests_open += hold->is_waiting ? 0 : 1; /* or replaces that */
     hold->request = request->id;
     hold->is_waiting = true;
@@ -388,6 +397,29 @@ static enum err_code release(const struct request *request, struct json_reader *
 
 /* ---- before a hold ---- */
 
+static bool holds_selection(const struct coordinator *c, uint64_t holder)
+{
+    for (size_t i = 0; i < c->holds.list.len; i++) {
+        if (c->holds.list.ptr[i]->holder == holder) {
+            return c->holds.list.ptr[i]->cells != NULL;
+        }
+    }
+    return false;
+}
+
+/* A command that runs some cells of a matrix does not serve the others. */
+static enum sweep_service find_service(const struct coordinator *c,
+                                       const struct sweep_selection *selection)
+{
+    const struct sweep_summary *summary = &selection->summary;
+    if (!selection->is_matrix || !holds_selection(c, summary->holder)) {
+        return engine_service(c->engine, summary->sweep);
+    }
+    return engine_holder_status(c->engine, holder_id(summary->run_id.hex)).is_present
+               ? SERVICE_COMMAND
+               : SERVICE_NONE;
+}
+
 /* Commands of earlier releases hold a sweep by polling it with this request. They
  * always send "reserve" then, but set it only if they have not submitted the sweep. */
 static void describe_sweep(const struct request *request,
@@ -397,7 +429,7 @@ static void describe_sweep(const struct request *request,
 {
     const struct coordinator *c = request->c;
     const struct sweep_summary summary = selection->summary;
-    enum sweep_service service = engine_service(c->engine, summary.sweep);
+    enum sweep_service service = find_service(c, selection);
     uint64_t own = holder_id(summary.run_id.hex);
     put_summary(selection, out);
     const char *user = NULL;
@@ -441,8 +473,7 @@ static enum err_code describe(const struct request *request, struct json_reader 
         found = engine_select(c->engine, sweep, ref);
     }
     AUTO_JSON json_t *value = json_object();
-    json_put_bool(value, "needs_agent",
-                  engine_service(c->engine, found.summary.sweep) == SERVICE_NONE);
+    json_put_bool(value, "needs_agent", find_service(c, &found) == SERVICE_NONE);
     if (ref != NULL) {
         describe_sweep(request, &found, reserve, value);
     } else if (holder != NULL) {
@@ -451,6 +482,7 @@ static enum err_code describe(const struct request *request, struct json_reader 
     json_put_bool(value, "users", policy_has_users(coordinator_policy(c)));
     json_put_bool(value, "on_demand", c->holds.is_on_demand);
     json_put_bool(value, "runs_matrices", true);
+    json_put_bool(value, "relabels_cells", true);
     json_put_optional(value, "primary", holds_primary_name(c));
     json_put_optional(value, "http", coordinator_http_address(c));
     struct pending pending = request_pending(request);

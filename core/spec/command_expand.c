@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/text.h"
 #include "core/repeat.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/point.h"
@@ -246,6 +247,54 @@ enum err_code command_expand(const struct command_template *command,
     }
     *argv_out = make_argv(&bytes, len);
     return ERR_OK;
+}
+
+/* Control characters set symbols apart from what a user writes. */
+static void
+print_symbol(const struct piece *piece, const struct space *space, struct strbuf *out)
+{
+    strbuf_addf(out, "\001%s %d %d %s\001",
+                piece->param >= 0 ? space->params[piece->param].name : "",
+                (int)piece->placeholder, (int)piece->format,
+                text_or(piece->literal, ""));
+}
+
+void command_print_fixed(const struct command_template *command,
+                         const struct command_place *place,
+                         const bool *varies,
+                         struct strbuf *out)
+{
+    AUTO_FREE bool *dropped =
+        mem_alloc_array((size_t)command->groups + 1, sizeof(bool));
+    size_t group_start = out->len;
+    bool group_varies = false;
+    find_dropped(command, place, dropped);
+    for (size_t i = 0; i < command->words.len; i++) {
+        const struct word *word = &command->words.ptr[i];
+        if (word->bracket) {
+            if (group_varies) { /* only then can it drop out of some trials */
+                strbuf_addf(out, "\001optional from %zu\001", group_start);
+            }
+            group_start = out->len;
+            group_varies = false;
+        }
+        bool is_passed = !word->bracket && (word->group < 0 || !dropped[word->group]);
+        for (size_t k = 0; is_passed && k < word->len; k++) {
+            const struct piece *piece = &command->pieces.ptr[word->first + k];
+            bool is_searched = piece->param >= 0 && varies[piece->param];
+            group_varies |= is_searched && word->group >= 0;
+            if (is_searched || piece->placeholder != PLACEHOLDER_NONE) {
+                print_symbol(piece, place->space, out);
+            } else if (word->flag) {
+                is_passed = flag_is_set(command, word, place);
+                strbuf_adds(out, is_passed ? piece->literal : "");
+            } else {
+                IGNORE_ERR(print_piece(piece, place, out, NULL),
+                           "no trial would start");
+            }
+        }
+        strbuf_adds(out, is_passed ? "\002" : "");
+    }
 }
 
 static void add_file(struct str path, struct strbuf *out)

@@ -114,6 +114,13 @@ struct command_place {
     struct command_setting setting;
 };
 
+/* Appends the words with the fixed values of `place` filled in, for comparing commands.
+ * Placeholders, and the parameters that `varies` marks, stay symbolic. */
+void command_print_fixed(const struct command_template *command,
+                         const struct command_place *place,
+                         const bool *varies,
+                         struct strbuf *out);
+
 /* Appends the piece's text, without quoting. False for a placeholder whose value is
  * unknown. */
 bool command_piece_text(const struct piece *piece,

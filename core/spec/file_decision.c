@@ -64,8 +64,25 @@ static enum file_decision decide_ended(const struct file_facts *facts)
                : FILE_ASK;
 }
 
+static enum file_decision decide_cell(const struct file_facts *facts)
+{
+    bool is_outdated = facts->change >= CHANGE_PROGRAM && facts->wish == WISH_NONE;
+    if (facts->is_empty) {
+        return FILE_REPLACE;
+    }
+    if (is_outdated || facts->wish == WISH_NEW) {
+        return facts->is_held ? FILE_REFUSE : is_outdated ? FILE_ASK : FILE_REPLACE;
+    }
+    return facts->change == CHANGE_NONE && facts->state == SWEEP_FINISHED
+               ? FILE_NOTHING
+               : edit_if_allowed(facts);
+}
+
 enum file_decision file_decide(const struct file_facts *facts)
 {
+    if (facts->route == ROUTE_CELL) {
+        return decide_cell(facts);
+    }
     if (facts->route == ROUTE_STEP) {
         return decide_step(facts);
     }

@@ -28,6 +28,7 @@ enum file_route {
     ROUTE_SUBMIT, /* never asks, and edits only to give a finished sweep more work */
     ROUTE_EDIT,
     ROUTE_STEP, /* of a workflow, whose key has matched the sweep's */
+    ROUTE_CELL, /* of a matrix; below CHANGE_PROGRAM, it has the sweep's identity */
 };
 
 struct file_facts {

@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "core/record.h"
+#include "core/spec/cell_identity.h"
 #include "core/spec/expr_fold.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
@@ -31,6 +32,7 @@ struct expansion {
     double *x;               /* the current cell in that space */
     struct map_str optional; /* parameters that some override declares */
     struct map_str names;    /* of the cells so far */
+    size_t selected;         /* among them */
     bool searches;           /* some cell has a space */
 };
 
@@ -399,22 +401,46 @@ static bool add_name_part(const char *value, bool is_last, struct strbuf *name)
     return is_exact;
 }
 
+static void print_label(const struct expansion *e,
+                        const struct yaml_node *value,
+                        struct strbuf *out)
+{
+    if (value->kind == YAML_SCALAR) {
+        strbuf_adds(out, yaml_scalar_kind(value) == YAML_NULL ? "null" : value->text);
+    } else {
+        spec_print_spelling(spec_at(e->item, value), out);
+    }
+}
+
+static bool is_selected(const struct expansion *e, const struct axis *axis)
+{
+    const struct yaml_node *list = yaml_get(e->matrix->root, MATRIX_SELECTION_KEY);
+    for (size_t i = 0; list != NULL && i < list->len; i++) {
+        const struct yaml_node *pair = list->items[i];
+        bool fits = pair->len != 2
+                    || strcmp(text_or(pair->items[0]->text, ""), axis->name) != 0;
+        for (size_t k = 0; !fits && k < pair->items[1]->len; k++) {
+            fits = yaml_equal(pair->items[1]->items[k], axis_value(axis, axis->at));
+        }
+        if (!fits) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void identify_cell(struct expansion *e, struct matrix_cell *cell)
 {
     AUTO_STRBUF struct strbuf name = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_JSON json_t *values = json_object();
     bool is_exact = true;
+    cell->is_selected = true;
     strbuf_adds(&name, e->matrix->name);
     for (size_t i = 0; i < e->axes.len; i++) {
         const struct axis *axis = &e->axes.ptr[i];
-        const struct yaml_node *value = axis_value(axis, axis->at);
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-        if (value->kind == YAML_SCALAR) {
-            strbuf_adds(&text,
-                        yaml_scalar_kind(value) == YAML_NULL ? "null" : value->text);
-        } else {
-            spec_print_spelling(spec_at(e->item, value), &text);
-        }
+        print_label(e, axis_value(axis, axis->at), &text);
+        cell->is_selected = cell->is_selected && is_selected(e, axis);
         json_put_str(values, axis->name, strbuf_cstr(&text));
         is_exact =
             add_name_part(strbuf_cstr(&text), i + 1 == e->axes.len, &name) && is_exact;
@@ -465,6 +491,7 @@ static void add_cell(struct expansion *e, struct yaml_node *tree, size_t number)
     }
     struct matrix_cell *cell = &e->matrix->cells[e->matrix->len++];
     identify_cell(e, cell);
+    e->selected += cell->is_selected;
     tree = with_key(e, tree, "name", new_scalar(e, cell->name, NULL));
     apply_overrides(e, &tree, cell->name);
     fold_conditions(e, &tree, &uses);
@@ -475,6 +502,55 @@ static void add_cell(struct expansion *e, struct yaml_node *tree, size_t number)
     adapt_enqueued(e, &tree);
     cell->tree = tree;
     cell->text = print_cell(e, tree);
+}
+
+/* ---- continuing a stored cell ---- */
+
+/* Undoes adapt_enqueued. */
+static void strip_enqueued(struct expansion *e, struct yaml_node **tree)
+{
+    const struct yaml_node *list = yaml_get(*tree, "enqueue");
+    const struct yaml_node *fixed = yaml_get(*tree, "params");
+    struct yaml_node *own = new_node(e, YAML_SEQ, list);
+    for (size_t i = 0; list != NULL && i < list->len; i++) {
+        struct yaml_node *point = list->items[i];
+        for (size_t k = 0; k < count_keys(fixed); k++) {
+            if (!has_in(*tree, "space", fixed->keys[k]->text)) {
+                point = with_key(e, point, fixed->keys[k]->text, NULL);
+            }
+        }
+        append_entry(own, NULL, point);
+    }
+    *tree = with_key(e, *tree, "enqueue", own);
+}
+
+char *matrix_cell_rebase(const struct matrix_cell *cell,
+                         const struct sweep_spec *stored)
+{
+    AUTO_MATRIX struct sweep_matrix old = { .len = 0 };
+    struct expansion e = { .input = &(struct matrix_input){ .text = cell->text },
+                           .item.node = cell->tree,
+                           .matrix = &old };
+    struct yaml_node *tree = unconst(cell->tree);
+    IGNORE_ERR(yaml_parse(stored->text, strlen(stored->text), "", &old.root, NULL),
+               "it gave the spec");
+    strip_enqueued(&e, &tree);
+    tree = with_key(&e, tree, "command", get_key(old.root, "command"));
+    tree = with_key(&e, tree, "params", get_key(old.root, "params"));
+    if (!stored->space->open) {
+        tree = with_key(&e, tree, "space", get_key(old.root, "space"));
+    }
+    for (size_t i = 0; i < stored->space->len; i++) {
+        const struct param *param = &stored->space->params[i];
+        const char *section =
+            has_in(cell->tree, "space", param->name) ? "space" : "params";
+        if (param_varies(param)) {
+            set_in(&e, &tree, section, param->name,
+                   get_key(yaml_get(cell->tree, section), param->name));
+        }
+    }
+    adapt_enqueued(&e, &tree);
+    return print_cell(&e, tree);
 }
 
 /* ---- the file ---- */
@@ -558,6 +634,23 @@ static size_t read_axes(struct expansion *e)
     return e->space != NULL ? count : 0;
 }
 
+static json_t *list_labels(const struct expansion *e)
+{
+    const struct yaml_node *map = e->item.node;
+    json_t *order = json_object();
+    for (size_t i = 0; i < map->len; i++) {
+        const struct axis axis = { .node = map->items[i] };
+        json_t *labels = json_array();
+        for (size_t k = 0; k < axis.node->len; k++) {
+            AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+            print_label(e, axis_value(&axis, k), &text);
+            json_push(labels, json_utf8(strbuf_cstr(&text)));
+        }
+        json_put(order, map->keys[i]->text, labels);
+    }
+    return order;
+}
+
 static void expand_cells(struct expansion *e)
 {
     struct sweep_matrix *matrix = e->matrix;
@@ -570,14 +663,18 @@ static void expand_cells(struct expansion *e)
     e->searches = yaml_get(matrix->root, "space") != NULL;
     size_t count = read_axes(e);
     struct yaml_node *shared = with_key(e, matrix->root, "matrix", NULL);
+    matrix->has_selection = yaml_get(shared, MATRIX_SELECTION_KEY) != NULL;
+    shared = with_key(e, shared, MATRIX_SELECTION_KEY, NULL);
+    matrix->order = count > 0 ? list_labels(e) : NULL;
     e->x = mem_alloc_array(e->axes.len, sizeof *e->x);
     matrix->cells = mem_alloc_array(count, sizeof *matrix->cells);
     for (size_t i = 0; i < count && spec_map_is_good(&file); i++) {
         add_cell(e, shared, i);
     }
-    if (count > 0 && matrix->len == 0) {
+    if (count > 0 && e->selected == 0 && spec_map_is_good(&file)) {
         spec_fail(spec_get(file.item, "forbid"),
-                  "'forbid' excludes every cell of 'matrix'");
+                  "'forbid' excludes every %scell of 'matrix'",
+                  matrix->len > 0 ? "selected " : "");
     }
 }
 
@@ -626,6 +723,7 @@ void matrix_fini(struct sweep_matrix *matrix)
     mem_free(matrix->cells);
     mem_free(matrix->name);
     json_decref(matrix->keys);
+    json_decref(matrix->order);
     json_decref(matrix->must_pass);
     yaml_free(matrix->root);
     vec_destroy_all(&matrix->nodes, free_node);

@@ -5,8 +5,11 @@
 
 #include "base/json.h"
 #include "core/spec/spec_read.h"
+#include "core/spec/sweep_spec.h"
 
 #define MATRIX_CELLS_MAX 10000
+/* The key in which `--set` lists its selections, each as [KEY, [VALUE, …]]. */
+#define MATRIX_SELECTION_KEY "matrix_selection"
 
 struct matrix_cell {
     char *name;
@@ -14,13 +17,16 @@ struct matrix_cell {
     char *text;                   /* a complete sweep file with that name */
     const struct yaml_node *tree; /* of `text`, with positions in the user's file */
     size_t variant;               /* equal for cells with the same overrides */
+    bool is_selected;
 };
 
 struct sweep_matrix {
     char *name;
     json_t *keys;              /* array, in file order */
+    json_t *order;             /* TAG_MATRIX_ORDER */
     struct matrix_cell *cells; /* the last key changes fastest */
     size_t len;                /* 0: the file has no matrix */
+    bool has_selection;        /* otherwise all cells are selected */
     json_t *must_pass; /* object of the keys that have no effect unless the program gets
                           them */
     struct yaml_node *root;
@@ -39,6 +45,11 @@ struct matrix_input {
 enum err_code matrix_expand(const struct matrix_input *input,
                             struct sweep_matrix *out,
                             struct err *err) MUST_USE;
+/* The cell's file with the command and fixed values written as in `stored`, which has
+ * its identity; owned. As an edit, it keeps the program and the points of the trials.
+ */
+char *matrix_cell_rebase(const struct matrix_cell *cell,
+                         const struct sweep_spec *stored) MUST_USE;
 void matrix_fini(struct sweep_matrix *matrix);
 #define AUTO_MATRIX CLEANUP(matrix_fini)
 

@@ -56,7 +56,7 @@ put_state(struct store_reader *reader, const struct ref *ref, json_t *matrix)
     int64_t cells = 0;
     int64_t done = 0;
     bool is_held = false;
-    struct stmt *cell = stmt_of(&reader->db, SQL_CELLS_CURRENT, ref->run);
+    struct stmt *cell = stmt_of(&reader->db, SQL_CELLS_BY_AGE, ref->run);
     json_put_str(matrix, "state", ""); /* its place is after the name */
     while (stmt_next(cell)) {
         enum sweep_state own =
@@ -148,17 +148,20 @@ static json_t *cell_params(const json_t *keys, const char *text)
 json_t *query_cells(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
-    bool all = false;     /* also deleted and replaced ones */
-    bool removed = false; /* also those that the file no longer has */
+    bool all = false;      /* also deleted and replaced ones */
+    bool removed = false;  /* also those that the file no longer has */
+    bool replaced = false; /* also removed and replaced ones, oldest first */
     json_read_opt_bool(args, "all", &all);
+    json_read_opt_bool(args, "replaced", &replaced);
     json_read_opt_bool(args, "removed", &removed);
     uint64_t matrix = ref_find_matrix(reader, text);
     AUTO_JSON json_t *keys = matrix_keys(&reader->db, matrix);
     json_t *cells = json_array();
     struct stmt *row = stmt_of(&reader->db,
-                               all       ? SQL_CELLS_ALL
-                               : removed ? SQL_CELLS_NEWEST
-                                         : SQL_CELLS_CURRENT,
+                               all        ? SQL_CELLS_ALL
+                               : replaced ? SQL_CELLS_EXISTING
+                               : removed  ? SQL_CELLS_NEWEST
+                                          : SQL_CELLS_CURRENT,
                                matrix);
     while (stmt_next(row)) {
         json_t *cell = sweep_summary(reader, col_u64(row, CELL_RUN));

@@ -87,24 +87,6 @@ void sweep_links_inputs(struct db *db, const struct record *created, int64_t exp
     input_list_fini(&inputs);
 }
 
-/* As parameters of its run, a cell's values are visible to filters and MLflow clients.
- */
-static void put_cell_params(struct store *store, uint64_t run, const char *text)
-{
-    AUTO_JSON json_t *values = json_loads(text, 0, NULL);
-    const char *name = NULL;
-    json_t *value = NULL;
-    json_object_foreach(values, name, value)
-    {
-        int64_t key = names_key(store, name);
-        struct stmt *stmt = stmt_of(&store->db, SQL_PARAM_INSERT, run);
-        bind_i64(stmt, key);
-        bind_i64(stmt, VALUE_NONE);
-        bind_text(stmt, text_or(json_string_value(value), ""));
-        stmt_do(stmt);
-    }
-}
-
 void sweep_links_parent(struct store *store, const struct record *created)
 {
     const struct rec_sweep_created *sweep = &created->as.sweep_created;
@@ -112,10 +94,7 @@ void sweep_links_parent(struct store *store, const struct record *created)
     bool is_nested = false;
     for (size_t i = 0; i < sweep->tags_len; i++) {
         is_nested |= strcmp(sweep->tags[i].name, TAG_STEP_KEY) == 0;
-        if (strcmp(sweep->tags[i].name, TAG_CELL) == 0) {
-            is_nested = true;
-            put_cell_params(store, created->run_key, sweep->tags[i].value);
-        }
+        is_nested |= strcmp(sweep->tags[i].name, TAG_CELL) == 0;
         if (strcmp(sweep->tags[i].name, TAG_STEP_PARENT) == 0) {
             parent_id = sweep->tags[i].value;
         }

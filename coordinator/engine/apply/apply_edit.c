@@ -527,7 +527,7 @@ enum err_code apply_to_sweep(const struct engine *engine,
     }
     if (record->kind == REC_PROJECT) {
         apply_code_change(sweep, record);
-        cell_read_removed(sweep, record->as.project.tags, record->as.project.tags_len);
+        cell_read_tags(sweep, record->as.project.tags, record->as.project.tags_len);
         return apply_project(sweep, &record->as.project, err);
     }
     if (record->kind == REC_MODEL) {

@@ -62,6 +62,12 @@ void engine_edit_submitted(struct engine *engine,
                            struct sweep_spec *spec,
                            const struct ev_submit *submit,
                            struct effects *effects);
+/* Adds a revision that differs only in its name, which no other sweep can change. */
+enum err_code engine_rename_cell(struct engine *engine,
+                                 struct sweep *cell,
+                                 const char *name,
+                                 struct effects *effects,
+                                 struct err *err) MUST_USE;
 /* Lets a stopped sweep run again. False: it cannot, as when its budget is used up. */
 bool engine_restart_stopped(struct engine *engine,
                             struct sweep *sweep,

@@ -28,6 +28,7 @@
 #include "core/spec/space_map.h"
 #include "core/spec/spec_keys.h"
 #include "core/spec/spec_sections.h"
+#include "core/spec/spec_set.h"
 #include "core/step_tags.h"
 
 /* An edit under way. */
@@ -389,8 +390,9 @@ runs_again(const struct engine *engine, const struct edit *edit, bool resumes)
            || (edit->budget && !tried);
 }
 
-/* Cells of a grid that were cancelled when the sweep ended would never come again, and
- * trials with a checkpoint would lose their progress. */
+/* Cells of a grid that were cancelled when the sweep ended would never come again,
+ * trials with a checkpoint would lose their progress, and a sweep of a matrix would
+ * have other points than its rivals. */
 static void requeue_cancelled(struct engine *engine,
                               struct sweep *sweep,
                               const char *cause,
@@ -398,10 +400,10 @@ static void requeue_cancelled(struct engine *engine,
 {
     for (size_t i = 0; i < sweep->trials.len && sweep_wants(engine, sweep) > 0; i++) {
         const struct trial *trial = sweep->trials.ptr[i];
-        bool has_checkpoint =
-            trial->cut_by_stop && trial->joined != NULL && trial->of == NULL;
+        bool continues = trial->cut_by_stop && trial->of == NULL
+                         && (trial->joined != NULL || sweep->matrix != NULL);
         if (trial->state == TRIAL_CANCELLED && trial->outside == 0 && !trial->replaced
-            && !trial->stopped_alone && (enumerates(sweep->spec) || has_checkpoint)) {
+            && !trial->stopped_alone && (enumerates(sweep->spec) || continues)) {
             engine_queue_again(engine, trial, false, cause, effects);
         }
     }
@@ -673,6 +675,31 @@ void engine_edit_submitted(struct engine *engine,
     struct edit edit = submitted_edit(sweep, spec, submit);
     apply_edit(engine, &edit, sweep_state_is_final(sweep->state), effects);
     strbuf_fini(&edit.keys);
+}
+
+enum err_code engine_rename_cell(struct engine *engine,
+                                 struct sweep *cell,
+                                 const char *name,
+                                 struct effects *effects,
+                                 struct err *err)
+{
+    AUTO_FREE char *text = mem_strdup(cell->spec->text);
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    if (check_state(cell, &(struct steer_edit){ .resume = true }, err) != ERR_OK
+        || spec_text_replace(&text, "name", name, err) != ERR_OK) {
+        return err->code;
+    }
+    struct sweep_spec_input input =
+        engine_spec_input(engine, name, text, sweep_newest(cell)->mlproject);
+    input.rules = &cell->rules;
+    if (sweep_spec_parse(&input, &spec, err) != ERR_OK) {
+        return err->code;
+    }
+    struct edit edit =
+        submitted_edit(cell, spec, &(struct ev_submit){ .mlproject = input.mlproject });
+    emit_edited(engine, &edit, effects);
+    strbuf_fini(&edit.keys);
+    return ERR_OK;
 }
 
 /* Whether the new budget could end a sweep earlier than the old one. 0 is no limit. */

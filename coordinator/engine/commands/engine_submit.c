@@ -270,7 +270,7 @@ static enum err_code parse_submitted(const struct engine *engine,
     return sweep_spec_parse(&input, spec_out, err);
 }
 
-/* A cell is identified by its values, and any other sweep by its name. */
+/* A cell is found by its values, and any other sweep by its name. */
 static struct sweep *
 find_same(const struct engine *engine, const struct ev_submit *submit, const char *name)
 {
@@ -350,15 +350,47 @@ static enum err_code submit_new(struct engine *engine,
     return code;
 }
 
+/* Afterwards, find_same finds the cell that the submission names. */
+static enum err_code relabel_cell(struct engine *engine,
+                                  const struct ev_submit *submit,
+                                  const char *name,
+                                  struct effects *effects,
+                                  struct err *err)
+{
+    const char *id = text_or(submit->cell, "");
+    struct sweep *cell = cell_find_by_id(engine, &submit->origin, id);
+    if (cell == NULL || !sweep_is_own(engine, cell, submit->user)) {
+        return err_set(err, ERR_NOTFOUND,
+                       "its stored sweep %.8s was deleted or belongs to someone else; "
+                       "start over with --new",
+                       id);
+    }
+    if (strcmp(cell->spec->name, name) != 0
+        && engine_rename_cell(engine, cell, name, effects, err) != ERR_OK) {
+        return err->code;
+    }
+    cell_make_current(engine, cell, &submit->origin, effects);
+    return ERR_OK;
+}
+
 void engine_on_submit(struct engine *engine,
                       const struct event *event,
                       struct effects *effects)
 {
+    const struct ev_submit *submit = &event->as.submit;
     struct err err = { 0 };
     AUTO_STRBUF struct strbuf more = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
-    enum err_code code = parse_submitted(engine, &event->as.submit, NULL, &spec, &err);
+    enum err_code code = parse_submitted(engine, submit, NULL, &spec, &err);
     code = code == ERR_OK ? data_check_pinned(spec, &err) : code;
+    if (code == ERR_OK && (submit->cell != NULL || submit->only_relabels)) {
+        code = relabel_cell(engine, submit, spec->name, effects, &err);
+    }
+    if (code == ERR_OK && submit->only_relabels) {
+        engine_reply(effects, event->token, ERR_OK,
+                     mem_printf("{\"id\":\"%s\",\"status\":\"ok\"}", submit->cell));
+        return;
+    }
     struct sweep *earlier = NULL;
     if (code == ERR_OK
         && !submit_to_existing(engine, event, spec, &more, &earlier, effects)) {

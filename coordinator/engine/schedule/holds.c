@@ -191,11 +191,13 @@ enum err_code engine_check_hold(const struct engine *engine,
                    || (other->holder == hold->holder && other->command != hold->command
                        && !(other->is_shared && hold->is_shared));
     }
+    /* Commands share a matrix: each waits for the cells that another one holds. */
     for (size_t i = 0; i < hold->sweeps_len - hold->adopted_len; i++) {
         const struct sweep *sweep = engine_sweep(engine, hold->sweeps[i]);
-        is_taken = is_taken
-                   || (!hold->is_shared && sweep->holder != hold->holder
-                       && is_held_by_command(engine, sweep));
+        is_taken =
+            is_taken
+            || (!hold->is_shared && sweep->matrix == NULL
+                && sweep->holder != hold->holder && is_held_by_command(engine, sweep));
     }
     return is_taken ? err_set(err, ERR_EXISTS,
                               "the sweep is already running in another process: watch "

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* cell_identity.c – collects the parts of an identity in a JSON object. Pure. */
+#include "core/spec/cell_identity.h"
+
+#include <math.h>
+
+#include "base/json_reader.h"
+#include "core/spec/command_internal.h"
+#include "core/spec/expr.h"
+#include "core/spec/input_spec.h"
+#include "core/spec/point.h"
+#include "core/spec/results.h"
+#include "core/spec/spec_config.h"
+#include "core/spec/spec_keys.h"
+#include "core/spec/spec_set.h"
+
+static bool is_never_active(const struct param *param)
+{
+    return param->when != NULL && strcmp(expr_text(param->when), "false") == 0;
+}
+
+bool param_varies(const struct param *param)
+{
+    return (param->low < param->high || param->when != NULL) && !is_never_active(param);
+}
+
+static void
+put_part(json_t *parts, const char *section, const char *name, const char *text)
+{
+    AUTO_FREE char *key = mem_printf("%s.%s", section, name);
+    json_put_str(parts, key, text);
+}
+
+static void put_command_and_params(const struct sweep_spec *spec, json_t *parts)
+{
+    const struct space *space = spec->space;
+    AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
+    AUTO_FREE bool *varies = mem_alloc_array(space->len, sizeof *varies);
+    bool gets_all = spec->config != NULL || spec->wandb != NULL
+                    || spec_uses(spec, PLACEHOLDER_ARGS_JSON_FILE);
+    for (size_t i = 0; i < space->len; i++) {
+        const struct param *param = &space->params[i];
+        AUTO_STRBUF struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
+        x[i] = is_never_active(param) ? (double)NAN : param->low;
+        varies[i] = param_varies(param);
+        if (varies[i] && param->low < param->high) {
+            /* A null would drop its optional group. */
+            x[i] = space_value(space, i, x[i]).kind == VALUE_NULL ? param->high : x[i];
+            if (!space_is_on_request(space, i)) { /* those appear as trials run */
+                put_part(parts, "space", param->name, "");
+            }
+        } else if (!isnan(x[i])
+                   && (gets_all || varies[i]
+                       || !command_uses_param(spec->command, i))) {
+            point_print_value(space, i, x[i], &value);
+            strbuf_addf(&value, " %d", (int)space_value(space, i, x[i]).kind);
+            put_part(parts, "params", param->name, strbuf_cstr(&value));
+        }
+    }
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(SIZE_MAX / 2);
+    command_print_fixed(spec->command,
+                        &(struct command_place){ .space = space, .x = x }, varies,
+                        &words);
+    json_put_str(parts, "command", strbuf_cstr(&words));
+}
+
+static void
+put_if_incomparable(json_t *parts, const char *key, const struct yaml_node *value)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    if (spec_key_change(str_from(key)).kind >= CHANGE_PROGRAM) {
+        spec_print_flow(value, &text);
+        json_put_str(parts, key, strbuf_cstr(&text));
+    }
+}
+
+/* The keys whose class says that a change makes results incomparable. */
+static void put_keys(const struct sweep_spec *spec, json_t *parts)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_YAML struct yaml_node *root = NULL;
+    sweep_spec_print(spec, &text);
+    if (yaml_parse(strbuf_cstr(&text), text.len, "", &root, NULL) != ERR_OK) {
+        json_put_str(parts, "file", spec->text); /* it exceeds the limits of YAML */
+        return;
+    }
+    for (size_t i = 0; i < root->len; i++) {
+        const char *key = root->keys[i]->text;
+        const struct yaml_node *value = root->items[i];
+        if (str_list_has(STR_LIT("name command params"), ' ', key)) {
+            continue;
+        }
+        if (value->kind != YAML_MAP) {
+            put_if_incomparable(parts, key, value);
+        }
+        for (size_t k = 0; value->kind == YAML_MAP && k < value->len; k++) {
+            AUTO_FREE char *inner = mem_printf("%s.%s", key, value->keys[k]->text);
+            put_if_incomparable(parts, inner, value->items[k]);
+        }
+    }
+}
+
+/* What no edit can change, although its key can be edited. */
+static void put_fixed_facts(const struct sweep_spec *spec, json_t *parts)
+{
+    for (size_t i = 0; i < spec->inputs.len; i++) {
+        put_part(parts, "inputs", spec->inputs.ptr[i].name,
+                 text_or(spec->inputs.ptr[i].hash, ""));
+    }
+    for (size_t i = 0; i < spec->outputs_len; i++) {
+        put_part(parts, "outputs", spec->outputs[i].path, "");
+    }
+    for (size_t i = 0; i < objectives_len(spec); i++) {
+        const struct objective *objective = results_at(spec, i);
+        AUTO_FREE char *how =
+            mem_printf("%zu %d %d", i, (int)objective->goal, (int)objective->read);
+        put_part(parts, "objectives", objective->metric, how);
+    }
+    json_put_bool(parts, "once", spec->once);
+    json_put_bool(parts, "grid", spec->sampler->count != NULL);
+}
+
+char *cell_identity(const struct sweep_spec *spec)
+{
+    AUTO_JSON json_t *parts = json_object();
+    put_command_and_params(spec, parts);
+    put_keys(spec, parts);
+    put_fixed_facts(spec, parts);
+    json_put_optional(parts, CONFIG_HASH_KEY,
+                      spec->config != NULL ? spec->config->sha256 : NULL);
+    size_t len = json_dumpb(parts, NULL, 0, JSON_SORT_KEYS);
+    char *text = mem_alloc(len + 1);
+    json_dumpb(parts, text, len, JSON_SORT_KEYS);
+    return text;
+}
