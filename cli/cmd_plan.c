@@ -323,6 +323,10 @@ static void print_matrix(const json_t *plan, struct strbuf *out)
     if (runs > trials) {
         strbuf_addf(out, ", up to %lld runs with repeats", runs);
     }
+    if (json_str(plan, "cost") != NULL) {
+        strbuf_adds(out, "\n# winnow run: ");
+        output_clean(json_text(plan, "cost"), out);
+    }
     strbuf_adds(out, "\n# the first command of each cell:\n");
     for (size_t i = 0; i < len && i < CELLS_SHOWN; i++) {
         const json_t *cell = json_array_get(cells, i);
@@ -349,10 +353,16 @@ static void decide_cells(struct spec_file *file, struct where where, json_t *pla
         || matrix_start_load(file, &where, WISH_NONE, &start, &err) != ERR_OK) {
         return;
     }
-    for (size_t i = 0; start.parent != NULL && i < start.matrix.len; i++) {
-        json_put_str(json_array_get(json_object_get(plan, "cells"), i), "decision",
-                     file_decision_name(matrix_start_decide(&start, i)));
+    const json_t *rows = json_object_get(plan, "cells");
+    for (size_t i = 0, row = 0; start.parent != NULL && i < start.matrix.len; i++) {
+        if (start.matrix.cells[i].is_selected) {
+            json_put_str(json_array_get(rows, row++), "decision",
+                         file_decision_name(matrix_start_decide(&start, i)));
+        }
     }
+    AUTO_STRBUF struct strbuf cost = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    matrix_start_cost(&start, &cost);
+    json_put_optional(plan, "cost", cost.len > 0 ? strbuf_cstr(&cost) : NULL);
 }
 
 static enum err_code plan_matrix(struct spec_file *file,

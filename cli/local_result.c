@@ -133,7 +133,8 @@ int local_run_result_without(const struct where *where,
                              const char *sweep_id,
                              bool to_stdout,
                              bool quiet,
-                             const json_t *printed)
+                             const json_t *printed,
+                             const json_t *cells)
 {
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *sweep = NULL;
@@ -152,7 +153,7 @@ int local_run_result_without(const struct where *where,
         const struct final_report matrix = { look, where, .sweep = sweep };
         matrix_report_table(&matrix, &out);
         int status = print_result(&out, to_stdout);
-        return matrix_report_warn(&matrix, printed) ? status : 1;
+        return matrix_report_warn(&matrix, printed, cells) ? status : 1;
     }
     IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
                "an older coordinator has none");
@@ -201,5 +202,5 @@ int local_run_result(const struct where *where,
                      bool to_stdout,
                      bool quiet)
 {
-    return local_run_result_without(where, sweep_id, to_stdout, quiet, NULL);
+    return local_run_result_without(where, sweep_id, to_stdout, quiet, NULL, NULL);
 }

@@ -26,6 +26,7 @@ struct local {
     struct command_workers command;
     struct progress progress;
     struct live_warnings warnings;
+    json_t *selected; /* see matrix_start_submit */
     char *sweep_id;
     struct keep_project keep; /* packs a project that is used where it lies … */
     bool is_keep_due;         /* … once the first trial has been started */
@@ -286,6 +287,7 @@ static enum err_code begin(struct local *local, struct err *err)
     if (local_sweep_open(config, &local->command, &sweep, err) != ERR_OK) {
         return err->code;
     }
+    local->selected = json_incref(json_object_get(sweep, "selected"));
     struct attachment_state state = attachment_state(workers->attachment);
     local->is_keep_due = (strcmp(json_text(sweep, "status"), "created") == 0
                           || json_flag(sweep, "added"))
@@ -368,8 +370,9 @@ static int print_result(struct local *local, int status)
     }
     /* Only the summary has all trials of each version. */
     json_object_del(local->warnings.reported, WARNING_CODE_CHANGE);
-    int of_sweep = local_run_result_without(&where, local->sweep_id, true,
-                                            config->quiet, local->warnings.reported);
+    int of_sweep =
+        local_run_result_without(&where, local->sweep_id, true, config->quiet,
+                                 local->warnings.reported, local->selected);
     if (status == 0 && of_sweep == 0) {
         suggest_preload(local, &where);
     }
@@ -419,6 +422,7 @@ int local_run(const struct local_run_config *config)
     }
     mem_free(local.sweep_id);
     json_decref(local.kept);
+    json_decref(local.selected);
     live_warnings_fini(&local.warnings);
     return status;
 }

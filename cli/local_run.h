@@ -99,11 +99,13 @@ int local_run_result(const struct where *where,
                      const char *sweep_id,
                      bool to_stdout,
                      bool quiet);
-/* The same without the notes whose kinds are the keys of `printed`. */
+/* The same without the notes whose kinds are the keys of `printed`. Of a matrix, only
+ * `cells` ({id: true}; NULL: all) decide the exit status. */
 int local_run_result_without(const struct where *where,
                              const char *sweep_id,
                              bool to_stdout,
                              bool quiet,
-                             const json_t *printed);
+                             const json_t *printed,
+                             const json_t *cells);
 
 #endif

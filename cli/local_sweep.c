@@ -66,9 +66,6 @@ void local_sweep_say_changes(const char *home, const json_t *sweep)
         output_say("applied the file's changes to sweep %s: %s", name,
                    json_text(sweep, "changed"));
     }
-    if (json_str(sweep, "changed_cells") != NULL) {
-        output_say("%s", json_text(sweep, "changed_cells"));
-    }
     if (json_str(sweep, "kept_edit") != NULL) {
         output_say("sweep %s keeps its edit of %s, which the file does not have", name,
                    json_text(sweep, "kept_edit"));

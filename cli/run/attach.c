@@ -69,9 +69,9 @@ static json_t *find_sweep(const struct local_run_config *config,
  * `pool` replaces the pool with its name; may be NULL. */
 static int submit_again(const struct local_run_config *config,
                         const struct launch *launch,
-                        const char *pool)
+                        const char *pool,
+                        json_t **out)
 {
-    AUTO_JSON json_t *sweep = NULL;
     struct local_run_config again = *config;
     struct err err = { 0 };
     again.workers.pool = pool;
@@ -80,12 +80,11 @@ static int submit_again(const struct local_run_config *config,
     again.request.origin = config->request.origin != NULL
                                ? config->request.origin
                                : &(struct origin){ .tags = NULL };
-    if (start_record(&again.request, again.home, &again.workers, output_say, &sweep,
-                     &err)
+    if (start_record(&again.request, again.home, &again.workers, output_say, out, &err)
         != ERR_OK) {
         return output_fail(&err);
     }
-    local_sweep_say_changes(config->home, sweep);
+    local_sweep_say_changes(config->home, *out);
     return 0;
 }
 
@@ -160,17 +159,34 @@ static void warn_of_other_options(const struct opts *opts,
     offer_warn_unused(&unused, OPT_HTTP);
 }
 
+int attach_follow(const struct where *where,
+                  const json_t *response,
+                  uint64_t total,
+                  bool to_stdout,
+                  bool quiet)
+{
+    json_t *selected = json_object_get(response, "selected");
+    const char *id = json_text(response, "id");
+    struct err err = { 0 };
+    enum err_code code =
+        selected == NULL ? follow_sweep(where, id, total, quiet, &err) : ERR_OK;
+    for (void *at = json_object_iter(selected); at != NULL && code == ERR_OK;
+         at = json_object_iter_next(selected, at)) {
+        code = follow_sweep(where, json_object_iter_key(at), 0, quiet, &err);
+    }
+    return code == ERR_OK
+               ? local_run_result_without(where, id, to_stdout, quiet, NULL, selected)
+               : output_fail(&err);
+}
+
 static int follow_to_end(const struct local_run_config *config,
                          const struct where *where,
-                         const char *id)
+                         const json_t *response)
 {
-    struct err err = { 0 };
-    uint64_t total = start_request_trials(&config->request);
-    driver_pipe_report(config->driver, id, 0);
+    driver_pipe_report(config->driver, json_text(response, "id"), 0);
     output_say("following it; Ctrl-C exits this command and leaves the sweep running");
-    return follow_sweep(where, id, total, config->quiet, &err) == ERR_OK
-               ? local_run_result(where, id, true, config->quiet)
-               : output_fail(&err);
+    return attach_follow(where, response, start_request_trials(&config->request), true,
+                         config->quiet);
 }
 
 enum err_code attach_find_job(const char *home,
@@ -206,7 +222,8 @@ static int join(const struct opts *opts,
     const struct where where = { .home = config->home };
     AUTO_FREE char *text = coordinator_job_status_text(job);
     const char *pool = changed_pool(config->workers.pool, launch);
-    int status = submit_again(config, launch, pool);
+    AUTO_JSON json_t *response = NULL;
+    int status = submit_again(config, launch, pool, &response);
     if (status == 0 && pool != NULL) {
         status = record_pool(config->home, sweep, pool);
     }
@@ -219,7 +236,7 @@ static int join(const struct opts *opts,
     warn_of_other_options(opts, config, launch);
     resume_warn_of_changes(opts, config->home, json_text(sweep, "id"));
     if (!opt_given(opts, OPT_DETACH)) {
-        return follow_to_end(config, &where, json_text(sweep, "id"));
+        return follow_to_end(config, &where, response);
     }
     attach_print_help(config->home, json_text(sweep, "name"), false);
     return 0;
@@ -265,8 +282,10 @@ bool attach(const struct opts *opts,
         coordinator_job_withdraw(&launch);
         return false;
     }
+    const struct matrix_start *matrix = config->request.matrix;
     /* Otherwise it runs in another terminal, and this command is probably a mistake. */
     bool may_join = opt_given(opts, OPT_DETACH) || launch.detached
+                    || (matrix != NULL && matrix->matrix.has_selection)
                     || home_is_shared(config->home)
                     || strcmp(json_text(sweep, "state"), "paused") == 0;
     if (job.exists || (is_served(service) && may_join)) {

@@ -175,8 +175,7 @@ static enum err_code submit(const struct opts *opts,
 static void say_changed(const struct opts *opts, const char *home, const json_t *answer)
 {
     const char *name = json_str(answer, "name");
-    if (json_str(answer, "kept_edit") != NULL
-        || json_str(answer, "changed_cells") != NULL) {
+    if (json_str(answer, "kept_edit") != NULL) {
         local_sweep_say_changes(home, answer);
     }
     if (json_flag(answer, "project_changed") && !opt_given(opts, OPT_QUIET)) {
@@ -216,11 +215,7 @@ static int cmd_submit(const struct opts *opts)
     if (status != 0 || !opt_given(opts, OPT_FOLLOW)) {
         return status;
     }
-    enum err_code code =
-        follow_sweep(&where, id, total, opt_given(opts, OPT_QUIET), &err);
-    return code == ERR_OK
-               ? local_run_result(&where, id, false, opt_given(opts, OPT_QUIET))
-               : output_fail(&err);
+    return attach_follow(&where, answer, total, false, opt_given(opts, OPT_QUIET));
 }
 
 /* clang-format off */

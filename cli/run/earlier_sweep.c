@@ -115,24 +115,32 @@ static void say_why_new(const struct opts *opts,
 static enum err_code
 choose_for_cells(const struct opts *opts, struct matrix_start *start, struct err *err)
 {
-    if (start->outdated == 0 || start->keeps_outdated) {
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    if (start->refusal.code != ERR_OK) {
+        return err_set(err, start->refusal.code, "%s", start->refusal.msg);
+    }
+    struct matrix_cost cost = matrix_start_cost(start, &text);
+    if (text.len > 0) {
+        output_say("%s", strbuf_cstr(&text));
+    }
+    if (cost.outdated == 0) {
         return ERR_OK;
     }
     output_say(
-        "the earlier results of %zu cell%s may not be comparable with new ones: %s",
-        start->outdated, start->outdated == 1 ? "" : "s", start->difference);
-    if (!may_ask(opts) || start->must_start_over) {
-        output_say(
-            "such cells start over, and their earlier sweeps stay stored%s",
-            start->must_start_over
-                ? ""
-                : "; pass --continue next time to keep their results in the table");
+        "the earlier results may not be comparable with new ones; they stay stored%s",
+        start->by_label ? "" : ", and return if you undo the change");
+    if (!prompt_is_typed()) {
         return ERR_OK;
+    }
+    if (!cost.may_continue || opt_given(opts, OPT_SET)) {
+        return ask("Start those cells over? [Y/n] ", "yes", "no") == 0
+                   ? ERR_OK
+                   : err_set(err, ERR_USAGE, "nothing was started");
     }
     int answer =
         ask("Continue those cells and keep their results, or start new ones? [c/N] ",
             "new", "continue");
-    start->keeps_outdated = answer == 1;
+    start->wish = answer == 1 ? WISH_CONTINUE : WISH_NONE;
     return answer < 0 ? err_set(err, ERR_USAGE, "no answer") : ERR_OK;
 }
 

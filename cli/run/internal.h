@@ -28,6 +28,12 @@ enum err_code attach_find_job(const char *home,
 
 /* Prints how to watch and stop a detached sweep, or a command with several sweeps. */
 void attach_print_help(const char *home, const char *name, bool is_command);
+/* Waits for the sweep or selected cells of a submission, then as local_run_result. */
+int attach_follow(const struct where *where,
+                  const json_t *response,
+                  uint64_t total,
+                  bool to_stdout,
+                  bool quiet);
 
 /* As where_service, once a command that is leaving the sweep has exited. */
 json_t *attach_find_service(const struct where *where, const char *sweep) MUST_USE;

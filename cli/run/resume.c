@@ -139,6 +139,7 @@ static int start_matrix(const struct opts *opts, struct local_run_config *config
     const char *id = json_str(config->request.matrix->parent, "id");
     if (id != NULL) {
         restore_environment(config->home, id, true);
+        config->request.wish = WISH_NONE; /* --new is for the selected cells */
     } else {
         config->request.wish = WISH_NEW; /* a sweep may have its name */
     }

@@ -287,7 +287,9 @@ static void say_next(const struct final_report *report)
     }
 }
 
-bool matrix_report_warn(const struct final_report *report, const json_t *printed)
+bool matrix_report_warn(const struct final_report *report,
+                        const json_t *printed,
+                        const json_t *only)
 {
     AUTO_JSON json_t *cells = read_cells(report->look, json_text(report->sweep, "id"));
     AUTO_JSON json_t *warnings = json_object();
@@ -295,6 +297,9 @@ bool matrix_report_warn(const struct final_report *report, const json_t *printed
     bool is_complete = json_array_size(cells) > 0;
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
+        if (only != NULL && !json_flag(only, json_text(cell, "id"))) {
+            continue;
+        }
         add_warnings(report->look, cell, warnings);
         if (i < FINDINGS_CELLS_MAX) {
             AUTO_JSON json_t *args = json_object();

@@ -38,7 +38,9 @@ int sweep_listing_run(const struct sweep_listing *listing,
 /* The final report, in which `sweep` is the matrix. Appends its counts and table. */
 void matrix_report_table(const struct final_report *report, struct strbuf *out);
 /* Prints the cells' problems on stderr, except the kinds of warnings in `printed`.
- * Returns whether all cells have finished with a result. */
-bool matrix_report_warn(const struct final_report *report, const json_t *printed);
+ * Returns whether the cells in `only` (NULL: all) have finished with a result. */
+bool matrix_report_warn(const struct final_report *report,
+                        const json_t *printed,
+                        const json_t *only);
 
 #endif

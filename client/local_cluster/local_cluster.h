@@ -98,6 +98,7 @@ struct local_workers {
     struct err failure; /* why they stopped; already printed */
 
     char *holder;
+    json_t *cells;        /* the held ones of a matrix, as {id: true}; NULL: all */
     const char *pool;     /* that is still to be added */
     uint32_t connections; /* of the attachment, at the last response */
     bool is_agent_started, is_agent_lost, is_agent_refused, is_agent_closing;

@@ -47,6 +47,9 @@ static void prepare_poll(struct local_workers *self)
     json_put(args, "sweeps",
              has_workers(self) ? held_sweeps_list(self->held) : json_array());
     json_put(args, "adopted", adopted != NULL ? json_deep_copy(adopted) : json_array());
+    if (self->cells != NULL) {
+        json_put(args, "cells", json_deep_copy(self->cells));
+    }
     json_put_optional(args, "pool", self->pool);
     json_put_bool(args, "shared", self->config.is_shared);
     json_put_bool(args, "unattended", self->config.is_unattended);
@@ -429,5 +432,6 @@ bool local_workers_close(struct local_workers *self)
     json_decref(self->poll.response);
     mem_free(self->dir.path);
     mem_free(self->holder);
+    json_decref(self->cells);
     return attachment_close(mem_take(&self->attachment));
 }

@@ -15,7 +15,7 @@ static enum err_code preview_cell(const struct spec_file *file,
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_JSON json_t *samples = json_array();
     json_t *values = NULL;
-    if (matrix_file_cell(file, cell, NULL, &own, &spec, err) != ERR_OK
+    if (matrix_file_cell(file, cell->text, &own, &spec, err) != ERR_OK
         || preview_samples(NULL, spec, samples, err) != ERR_OK
         || json_parse(cell->values, strlen(cell->values), &values, err) != ERR_OK) {
         return err_wrap(err, "%s: cell '%s'", file->source, cell->name);
@@ -53,6 +53,9 @@ enum err_code matrix_preview(const struct spec_file *file,
 {
     AUTO_JSON json_t *cells = json_array();
     for (size_t i = 0; i < matrix->len; i++) {
+        if (!matrix->cells[i].is_selected) {
+            continue;
+        }
         json_t *row = json_object();
         json_push(cells, row);
         if (preview_cell(file, &matrix->cells[i], row, err) != ERR_OK) {

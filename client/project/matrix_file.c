@@ -162,14 +162,14 @@ static struct project_source share_project(const struct project_source *project)
 }
 
 enum err_code matrix_file_cell(const struct spec_file *file,
-                               const struct matrix_cell *cell,
-                               const char *name,
+                               const char *text,
                                struct spec_file *out,
                                struct sweep_spec **spec_out,
                                struct err *err)
 {
     *out = (struct spec_file){
-        .text = mem_strdup(cell->text),
+        .text = mem_strdup(text),
+        .text_len = strlen(text),
         .source = mem_strdup(file->source),
         .directory = mem_strdup(file->directory),
         .mlproject = mem_strdup(file->mlproject),
@@ -178,10 +178,6 @@ enum err_code matrix_file_cell(const struct spec_file *file,
         .project = share_project(&file->project),
         .is_local = file->is_local,
     };
-    if (name != NULL && spec_text_replace(&out->text, "name", name, err) != ERR_OK) {
-        return err->code;
-    }
-    out->text_len = strlen(out->text);
     return spec_file_parse(out, NULL, spec_out, err);
 }
 
@@ -193,15 +189,19 @@ matrix_file_use_first(struct spec_file *file, warn_fn *warn, struct err *err)
     if (code != ERR_OK || matrix.len == 0) {
         return code;
     }
-    if (matrix.len > 1) {
+    struct matrix_cell *first = matrix.cells;
+    while (!first->is_selected) {
+        first++;
+    }
+    if (matrix.selected > 1) {
         warn("using %s, the first of %zu cells; select another with --set "
              "matrix.KEY=VALUE",
-             matrix.cells[0].name, matrix.len);
+             first->name, matrix.selected);
     }
     mem_free(file->text);
     mem_free(file->source);
-    file->text = mem_take(&matrix.cells[0].text);
+    file->text = mem_take(&first->text);
     file->text_len = strlen(file->text);
-    file->source = mem_take(&matrix.cells[0].name);
+    file->source = mem_take(&first->name);
     return ERR_OK;
 }

@@ -20,16 +20,15 @@ enum err_code matrix_file_check(const struct spec_file *file,
                                 struct sweep_matrix *out,
                                 struct err *err) MUST_USE;
 
-/* One cell, renamed unless `name` is NULL. *out uses the project directory of `file`,
+/* The cell with this text. *out uses the project directory of `file`,
  * so it must not outlive it. Call spec_file_fini also after an error. */
 enum err_code matrix_file_cell(const struct spec_file *file,
-                               const struct matrix_cell *cell,
-                               const char *name,
+                               const char *text,
                                struct spec_file *out,
                                struct sweep_spec **spec_out,
                                struct err *err) MUST_USE;
 
-/* Turns a file with a matrix into its first cell, and reports that to `warn`. */
+/* Turns a file with a matrix into its first selected cell, and warns of that. */
 enum err_code
 matrix_file_use_first(struct spec_file *file, warn_fn *warn, struct err *err) MUST_USE;
 

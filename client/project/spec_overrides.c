@@ -66,56 +66,55 @@ set_input(char **text, const char *key, const char *value, struct err *err)
     return spec_text_replace(text, key, strbuf_cstr(&printed), err);
 }
 
-static bool list_has(const struct yaml_node *list, const struct yaml_node *value)
+static bool axis_has(const struct yaml_node *axis, const struct yaml_node *value)
 {
-    for (size_t i = 0; i < list->len; i++) {
-        if (yaml_equal(list->items[i], value)) {
+    for (size_t i = 0; i < axis->len; i++) {
+        if (yaml_equal(axis->kind == YAML_MAP ? axis->keys[i] : axis->items[i],
+                       value)) {
             return true;
         }
     }
     return false;
 }
 
-/* Selects existing values of a matrix key by forbidding the others, so that labels keep
- * their overrides and expressions stay valid. False if `value` is no such selection. */
-static bool select_cells(char **text,
-                         const struct yaml_node *root,
-                         const char *name,
-                         const char *value)
+/* Values that the file has select cells. Any others replace the key's list. */
+static enum err_code select_cells(char **text,
+                                  const struct yaml_node *root,
+                                  const char *key,
+                                  const char *value,
+                                  struct err *err)
 {
     AUTO_YAML struct yaml_node *given = NULL;
-    AUTO_STRBUF struct strbuf rule = STRBUF_INIT(EXPR_BYTES_MAX);
-    AUTO_STRBUF struct strbuf rules = STRBUF_INIT(SIZE_MAX / 2);
-    if (yaml_parse(value, strlen(value), "", &given, NULL) != ERR_OK) {
-        return false;
-    }
+    AUTO_STRBUF struct strbuf list = STRBUF_INIT(SIZE_MAX / 2);
+    const char *name = key + strlen("matrix.");
     const struct yaml_node *axis = yaml_get(yaml_get(root, "matrix"), name);
-    const struct yaml_node *forbid = yaml_get(root, "forbid");
+    const struct yaml_node *earlier = yaml_get(root, MATRIX_SELECTION_KEY);
+    if (axis == NULL || yaml_parse(value, strlen(value), "", &given, NULL) != ERR_OK) {
+        return spec_text_replace(text, key, value, err);
+    }
     bool is_list = given->kind == YAML_SEQ && given->len > 0;
-    strbuf_addf(&rule, "%s not in [", name);
+    strbuf_adds(&list, "[[");
+    json_emit_str(str_from(name), &list);
     for (size_t i = 0; i < (is_list ? given->len : 1); i++) {
         const struct yaml_node *item = is_list ? given->items[i] : given;
-        if (axis == NULL || item->kind != YAML_SCALAR
-            || (axis->kind != YAML_MAP && !list_has(axis, item))) {
-            return false;
+        if (!axis_has(axis, item)) {
+            return axis->kind == YAML_MAP && item->kind == YAML_SCALAR
+                       ? err_set(err, ERR_INVALID,
+                                 "'%s' has no label '%.60s'; correct it, or add it to "
+                                 "the file",
+                                 key, item->text)
+                       : spec_text_replace(text, key, value, err);
         }
-        bool truth = false;
-        const char *word = yaml_as_bool(item, &truth) != ERR_OK ? item->text
-                           : truth                              ? "true"
-                                                                : "false";
-        const char *quote = yaml_scalar_kind(item) == YAML_STR ? "\"" : "";
-        strbuf_addf(&rule, "%s%s%s%s", i > 0 ? ", " : "", quote, word, quote);
+        strbuf_adds(&list, i == 0 ? ", [" : ", ");
+        spec_print_flow(item, &list);
     }
-    strbuf_addc(&rule, ']');
-    strbuf_addc(&rules, '[');
-    json_emit_str(strbuf_str(&rule), &rules);
-    for (size_t i = 0; forbid != NULL && i < forbid->len; i++) {
-        strbuf_adds(&rules, ", ");
-        spec_print_flow(forbid->items[i], &rules);
+    strbuf_adds(&list, "]]");
+    for (size_t i = 0; earlier != NULL && i < earlier->len; i++) {
+        strbuf_adds(&list, ", ");
+        spec_print_flow(earlier->items[i], &list);
     }
-    strbuf_addc(&rules, ']');
-    return (forbid == NULL || forbid->kind == YAML_SEQ)
-           && spec_text_replace(text, "forbid", rules.ptr, NULL) == ERR_OK;
+    strbuf_addc(&list, ']');
+    return spec_text_replace(text, MATRIX_SELECTION_KEY, strbuf_cstr(&list), err);
 }
 
 /* A misspelled key would add an axis, and so replace every cell. */
@@ -134,9 +133,7 @@ set_matrix(char **text, const char *key, const char *value, struct err *err)
             "'matrix' has no key '%s'; correct the name, or add the key to the file",
             name);
     }
-    return select_cells(text, root, name, value)
-               ? ERR_OK
-               : spec_text_replace(text, key, value, err);
+    return select_cells(text, root, key, value, err);
 }
 
 /* `section` is put in front of the key. */

@@ -7,14 +7,19 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "base/sys/clock.h"
+#include "base/sys/fsx.h"
 #include "client/connection/parent_run.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
 #include "client/start/decide.h"
 #include "core/matrix_tags.h"
-#include "core/spec/input_spec.h"
+#include "core/spec/cell_identity.h"
+#include "core/spec/cell_match.h"
 #include "core/step_tags.h"
+
+#define CREATION_LOCK "matrix.lock"
+#define LOCK_POLL_MS  20
 
 static bool has_state(const json_t *sweep, const char *state)
 {
@@ -31,102 +36,220 @@ static bool has_only_failed(const json_t *cell)
                   == 0;
 }
 
+static bool is_held(const json_t *cell)
+{
+    return has_state(cell, "running") && !json_flag(cell, "interrupted");
+}
+
+/* Whether --new asks for another matrix, and not for some cells of this one. */
+static bool wants_new_matrix(const struct matrix_start *start)
+{
+    return start->wish == WISH_NEW && !start->matrix.has_selection;
+}
+
 /* ---- comparing ---- */
 
-static enum err_code
-read_stored(struct matrix_start *start, struct look *look, struct err *err)
+static json_t *find_parent(const struct where *where, const char *name)
 {
     AUTO_JSON json_t *parent = NULL;
-    AUTO_JSON json_t *cells = NULL;
-    if (look_ask(look, "show", "ref", start->matrix.name, &parent, NULL) != ERR_OK
-        || json_object_get(parent, "matrix") == NULL
-        || strcmp(json_text(parent, "name"), start->matrix.name) != 0) {
-        return ERR_OK;
-    }
-    AUTO_JSON json_t *args =
-        json_pack("{sssb}", "ref", json_text(parent, "id"), "removed", true);
-    enum err_code code = look_query(look, "cells", args, &cells, err);
-    for (size_t i = 0; i < json_array_size(cells); i++) {
-        json_t *cell = json_array_get(cells, i);
-        json_put(start->left_over, json_text(cell, "cell"), json_incref(cell));
-    }
-    start->parent = mem_take(&parent);
-    return code;
+    bool is_found = where_ask(where, "show", "ref", name, &parent, NULL) == ERR_OK
+                    && json_object_get(parent, "matrix") != NULL
+                    && strcmp(json_text(parent, "name"), name) == 0;
+    return is_found ? mem_take(&parent) : NULL;
 }
 
-static bool has_same_data(const struct input_list *was, const struct input_list *now)
+/* Adds "text" and "current" to each row. */
+static enum err_code
+read_stored(struct matrix_start *start, const struct where *where, struct err *err)
 {
-    bool is_same = was->len == now->len;
-    for (size_t i = 0; is_same && i < was->len; i++) {
-        const struct input_spec *input =
-            input_list_find(now, str_from(was->ptr[i].name));
-        is_same =
-            input != NULL
-            && strcmp(text_or(input->hash, ""), text_or(was->ptr[i].hash, "")) == 0;
+    AUTO_LOOK struct look *look = NULL;
+    enum err_code code = look_open(where, &look, err);
+    start->parent = code == ERR_OK ? find_parent(where, start->matrix.name) : NULL;
+    if (start->parent == NULL) {
+        return code == ERR_NOTFOUND ? ERR_OK : code;
     }
-    return is_same;
+    AUTO_JSON json_t *seen = json_object();
+    AUTO_JSON json_t *service = where_service(where, NULL);
+    start->by_label =
+        json_flag(service, "runs_matrices") && !json_flag(service, "relabels_cells");
+    AUTO_JSON json_t *args = json_object_with("ref", json_text(start->parent, "id"));
+    json_put_bool(args, start->by_label ? "removed" : "replaced", true);
+    if (look_query(look, "cells", args, &start->stored, err) != ERR_OK) {
+        return err->code;
+    }
+    for (size_t i = json_array_size(start->stored); i-- > 0;) {
+        AUTO_JSON json_t *sweep = NULL;
+        json_t *row = json_array_get(start->stored, i);
+        if (look_ask(look, "show", "ref", json_text(row, "id"), &sweep, err)
+            != ERR_OK) {
+            return err->code;
+        }
+        json_copy_member(sweep, "text", row, "text");
+        json_put_bool(row, "current",
+                      !json_flag(seen, json_text(row, "cell"))
+                          && !json_flag(row, "removed"));
+        json_put_bool(seen, json_text(row, "cell"), true);
+    }
+    return ERR_OK;
 }
 
-static enum err_code compare_cell(struct matrix_start *start,
+/* The differing keys that make results incomparable, or else all of them; owned. */
+static char *find_cause(const struct sweep_spec *was, const struct sweep_spec *now)
+{
+    AUTO_STRBUF struct strbuf all = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf severe = STRBUF_INIT(YAML_BYTES_MAX);
+    (void)sweep_spec_diff(was, now, &all);
+    struct str rest = strbuf_str(&all);
+    struct str key;
+    while (str_split_next(&rest, ',', &key)) {
+        key = str_trim(key);
+        if (spec_key_change(key).kind >= CHANGE_PROGRAM) {
+            strbuf_addf(&severe, "%s%.*s", severe.len > 0 ? ", " : "", STR_ARG(key));
+        }
+    }
+    return strbuf_take(severe.len > 0 ? &severe : &all);
+}
+
+/* False if the rest of the file needs its own wording, as when `forbid` uses a constant
+ * that has only now got a name. */
+static bool rebase_cell(struct cell_start *cell,
+                        const struct matrix_cell *of_file,
+                        const struct sweep_spec *stored)
+{
+    AUTO_FREE char *text = matrix_cell_rebase(of_file, stored);
+    struct sweep_spec *spec = edited_file_parse(&cell->file, text);
+    if (spec != NULL) {
+        sweep_spec_destroy(cell->spec);
+        cell->spec = spec;
+    }
+    return spec != NULL;
+}
+
+static void
+take_stored(struct matrix_start *start, size_t index, json_t *row, bool is_same)
+{
+    struct cell_start *cell = &start->cells[index];
+    AUTO_SWEEP_SPEC struct sweep_spec *stored =
+        edited_file_parse(&cell->file, json_text(row, "text"));
+    json_put_bool(row, "taken", true);
+    cell->stored = row;
+    cell->facts =
+        (struct file_facts){ .route = ROUTE_CELL,
+                             .state = has_state(row, "finished") ? SWEEP_FINISHED
+                                                                 : SWEEP_RUNNING,
+                             .change = CHANGE_FIXED,
+                             .is_held = is_held(row),
+                             .is_empty = has_only_failed(row) };
+    if (stored == NULL) {
+        cell->cause = mem_strdup("project");
+        return;
+    }
+    mem_free(stored->name); /* the engine renames it first */
+    stored->name = mem_strdup(cell->spec->name);
+    bool starts_over =
+        cell->facts.is_empty
+        || (start->wish == WISH_NEW && start->matrix.cells[index].is_selected);
+    if (is_same
+        && (starts_over || rebase_cell(cell, &start->matrix.cells[index], stored))) {
+        enum key_change change = sweep_spec_change(stored, cell->spec).kind;
+        cell->facts.change = change < CHANGE_SEARCH ? change : CHANGE_SEARCH;
+        return;
+    }
+    cell->facts.change =
+        cell_may_continue(stored, cell->spec) ? CHANGE_PROGRAM : CHANGE_FIXED;
+    cell->cause = find_cause(stored, cell->spec);
+}
+
+static enum file_decision decide_cell(const struct matrix_start *start, size_t index)
+{
+    struct file_facts facts = start->cells[index].facts;
+    facts.wish = start->wish;
+    return !start->matrix.cells[index].is_selected ? FILE_NOTHING
+           : start->cells[index].stored == NULL    ? FILE_NEW
+                                                   : file_decide(&facts);
+}
+
+static void
+apply_match(struct matrix_start *start, size_t index, json_t *same, json_t *outdated)
+{
+    const struct cell_start *cell = &start->cells[index];
+    bool is_left_alone = !start->matrix.cells[index].is_selected && outdated != NULL
+                         && !json_flag(same, "current");
+    json_t *row = same == NULL || is_left_alone ? outdated : same;
+    if (row != NULL) {
+        take_stored(start, index, row, row == same);
+    }
+    bool displaces = row != outdated && is_held(outdated);
+    if (displaces || decide_cell(start, index) == FILE_REFUSE) {
+        const char *name = json_text(displaces ? outdated : row, "name");
+        bool may_continue = !displaces && start->wish == WISH_NONE
+                            && cell->facts.change == CHANGE_PROGRAM;
+        err_set(&start->refusal, ERR_STATE,
+                "cell %s is running, and would be replaced%s%s; %sstop it first", name,
+                cell->cause != NULL ? " because the file differs in " : "",
+                text_or(cell->cause, ""),
+                may_continue ? "pass --continue to keep its results, or " : "");
+    }
+}
+
+/* `spec` may be NULL. The caller frees the identity. */
+static struct cell_match describe_cell(const struct sweep_spec *spec,
+                                       const char *name,
+                                       const char *values,
+                                       bool by_label)
+{
+    AUTO_FREE char *identity = spec != NULL ? cell_identity(spec) : NULL;
+    return (struct cell_match){ .identity = mem_printf("%s%s", text_or(identity, ""),
+                                                       by_label ? values : ""),
+                                .name = name,
+                                .values = values };
+}
+
+static void match_cells(struct matrix_start *start, const struct spec_file *file)
+{
+    size_t len = start->matrix.len;
+    size_t stored_len = json_array_size(start->stored);
+    AUTO_FREE struct cell_match *cells =
+        mem_alloc_array(len + stored_len, sizeof *cells);
+    struct cell_match *stored = cells + len;
+    for (size_t i = 0; i < len; i++) {
+        const struct matrix_cell *cell = &start->matrix.cells[i];
+        cells[i] = describe_cell(start->cells[i].spec, cell->name, cell->values,
+                                 start->by_label);
+    }
+    for (size_t i = 0; i < stored_len; i++) {
+        const json_t *row = json_array_get(start->stored, i);
+        AUTO_SWEEP_SPEC struct sweep_spec *spec =
+            edited_file_parse(file, json_text(row, "text"));
+        stored[i] = describe_cell(spec, json_text(row, "name"), json_text(row, "cell"),
+                                  start->by_label);
+        stored[i].is_current = json_flag(row, "current");
+    }
+    cells_match(cells, len, stored, stored_len);
+    for (size_t i = 0; i < len; i++) {
+        size_t same =
+            cells[i].same != NULL ? (size_t)(cells[i].same - stored) : SIZE_MAX;
+        size_t outdated =
+            cells[i].outdated != NULL ? (size_t)(cells[i].outdated - stored) : SIZE_MAX;
+        apply_match(start, i, json_array_get(start->stored, same),
+                    json_array_get(start->stored, outdated));
+    }
+    for (size_t i = 0; i < len + stored_len; i++) {
+        mem_free(unconst(cells[i].identity));
+    }
+}
+
+static enum err_code add_selected(struct matrix_start *start,
                                   struct cell_start *cell,
-                                  struct look *look,
+                                  const struct where *where,
                                   struct err *err)
 {
-    AUTO_JSON json_t *sweep = NULL;
-    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(YAML_BYTES_MAX);
-    if (look_ask(look, "show", "ref", json_text(cell->stored, "id"), &sweep, err)
-        != ERR_OK) {
-        return err->code;
-    }
-    AUTO_SWEEP_SPEC struct sweep_spec *stored =
-        edited_file_parse(&cell->file, json_text(sweep, "text"));
-    cell->change = stored != NULL && has_same_data(&stored->inputs, &cell->spec->inputs)
-                       ? sweep_spec_change(stored, cell->spec).kind
-                       : CHANGE_FIXED;
-    if (cell->change < CHANGE_PROGRAM || has_only_failed(cell->stored)) {
-        return ERR_OK;
-    }
-    if (stored == NULL || sweep_spec_diff(stored, cell->spec, &keys) == 0) {
-        strbuf_adds(&keys, "project");
-    }
-    start->must_start_over |= cell->change == CHANGE_FIXED;
-    if (start->outdated++ == 0) {
-        start->difference =
-            mem_printf("%s differs in %s", cell->spec->name, strbuf_cstr(&keys));
-    }
-    if (!start->keeps_outdated && has_state(sweep, "running")
-        && !json_flag(sweep, "interrupted")) {
-        return err_set(
-            err, ERR_STATE,
-            "cell %s is running, and the file differs in %s; pass --continue to keep "
-            "its results, or stop it first to start over",
-            cell->spec->name, strbuf_cstr(&keys));
-    }
-    return ERR_OK;
-}
-
-static enum err_code load_cell(struct matrix_start *start,
-                               size_t index,
-                               const struct spec_file *file,
-                               const struct where *where,
-                               struct err *err)
-{
-    const struct matrix_cell *of_file = &start->matrix.cells[index];
-    struct cell_start *cell = &start->cells[index];
-    cell->stored = json_incref(json_object_get(start->left_over, of_file->values));
-    json_object_del(start->left_over, of_file->values);
-    if (matrix_file_cell(file, of_file, json_str(cell->stored, "name"), &cell->file,
-                         &cell->spec, err)
-            != ERR_OK
-        || spec_file_read_imports(&cell->file, cell->spec, where, cell->stored == NULL,
-                                  err)
-               != ERR_OK) {
-        return err->code;
-    }
     uint64_t trials = sweep_spec_trials(cell->spec);
-    start->trials =
-        trials > 0 && (index == 0 || start->trials > 0) ? start->trials + trials : 0;
-    return ERR_OK;
+    bool is_known = trials > 0 && (start->first == NULL || start->trials > 0);
+    start->trials = is_known ? start->trials + trials : 0;
+    start->first = start->first != NULL ? start->first : cell;
+    return spec_file_read_imports(&cell->file, cell->spec, where, cell->stored == NULL,
+                                  err);
 }
 
 /* Once for all cells, but after errors could point at the lines of the user's file. */
@@ -152,25 +275,26 @@ enum err_code matrix_start_load(struct spec_file *file,
                                 struct matrix_start *out,
                                 struct err *err)
 {
-    AUTO_LOOK struct look *look = NULL;
     enum err_code code = matrix_file_read(file, where->warn, &out->matrix, err);
     if (code != ERR_OK || out->matrix.len == 0) {
         return code;
     }
     code = pin_inputs(file, where, &out->matrix, err);
-    out->keeps_outdated = wish == WISH_CONTINUE;
-    out->left_over = json_object();
+    out->wish = wish;
     out->cells = mem_alloc_array(out->matrix.len, sizeof *out->cells);
-    if (code == ERR_OK && wish != WISH_NEW) {
-        code = look_open(where, &look, err);
-        code = code == ERR_OK         ? read_stored(out, look, err)
-               : code == ERR_NOTFOUND ? ERR_OK
-                                      : code;
+    for (size_t i = 0; i < out->matrix.len && code == ERR_OK; i++) {
+        code = matrix_file_cell(file, out->matrix.cells[i].text, &out->cells[i].file,
+                                &out->cells[i].spec, err);
+    }
+    if (code == ERR_OK && !wants_new_matrix(out)) {
+        code = read_stored(out, where, err);
+    }
+    if (code == ERR_OK && out->parent != NULL) {
+        match_cells(out, file);
     }
     for (size_t i = 0; i < out->matrix.len && code == ERR_OK; i++) {
-        code = load_cell(out, i, file, where, err);
-        if (code == ERR_OK && out->cells[i].stored != NULL) {
-            code = compare_cell(out, &out->cells[i], look, err);
+        if (out->matrix.cells[i].is_selected) {
+            code = add_selected(out, &out->cells[i], where, err);
         }
     }
     return code;
@@ -178,17 +302,8 @@ enum err_code matrix_start_load(struct spec_file *file,
 
 enum file_decision matrix_start_decide(const struct matrix_start *start, size_t index)
 {
-    const struct cell_start *cell = &start->cells[index];
-    if (cell->stored == NULL) {
-        return FILE_NEW;
-    }
-    if (has_only_failed(cell->stored)
-        || (cell->change >= CHANGE_PROGRAM && !start->keeps_outdated)) {
-        return FILE_REPLACE;
-    }
-    return cell->change != CHANGE_NONE           ? FILE_EDIT
-           : has_state(cell->stored, "finished") ? FILE_NOTHING
-                                                 : FILE_RESUME;
+    enum file_decision decision = decide_cell(start, index);
+    return decision == FILE_ASK || decision == FILE_REFUSE ? FILE_REPLACE : decision;
 }
 
 void matrix_start_fini(struct matrix_start *start)
@@ -196,13 +311,76 @@ void matrix_start_fini(struct matrix_start *start)
     for (size_t i = 0; start->cells != NULL && i < start->matrix.len; i++) {
         spec_file_fini(&start->cells[i].file);
         sweep_spec_cleanup(&start->cells[i].spec);
-        json_decref(start->cells[i].stored);
+        mem_free(start->cells[i].cause);
     }
     mem_free(start->cells);
-    mem_free(start->difference);
     json_decref(start->parent);
-    json_decref(start->left_over);
+    json_decref(start->stored);
     matrix_fini(&start->matrix);
+}
+
+/* ---- the cost ---- */
+
+static void
+add_count(size_t count, const char *what, const char *cause, struct strbuf *out)
+{
+    const char *noun = out->len > 0 ? "" : count == 1 ? " cell" : " cells";
+    if (count > 0) {
+        strbuf_addf(out, "%s%zu%s %s", out->len > 0 ? ", " : "", count, noun, what);
+    }
+    if (count > 0 && cause != NULL) {
+        strbuf_addf(out, " (the file differs in %s)", cause);
+    }
+}
+
+static size_t count_leaving(const struct matrix_start *start)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(start->stored); i++) {
+        const json_t *row = json_array_get(start->stored, i);
+        count += json_flag(row, "current") && !json_flag(row, "taken");
+    }
+    return count;
+}
+
+struct matrix_cost matrix_start_cost(const struct matrix_start *start,
+                                     struct strbuf *out)
+{
+    struct matrix_cost cost = { .may_continue = true };
+    size_t counts[FILE_REFUSE + 1] = { 0 };
+    const char *causes[FILE_REFUSE + 1] = { NULL };
+    if (start->parent == NULL) {
+        return cost;
+    }
+    for (size_t i = 0; i < start->matrix.len; i++) {
+        enum file_decision decision = matrix_start_decide(start, i);
+        counts[decision] += start->matrix.cells[i].is_selected;
+        causes[decision] = text_or(causes[decision], start->cells[i].cause);
+        if (decide_cell(start, i) == FILE_ASK) {
+            cost.outdated++;
+            cost.may_continue &= start->cells[i].facts.change != CHANGE_FIXED;
+        }
+    }
+    size_t leaving = count_leaving(start);
+    /* With other keys, no label shows which new cell replaces which old one. */
+    if (leaving > 0 && counts[FILE_NEW] > 0 && start->wish != WISH_NEW
+        && !json_equal(start->matrix.keys, json_object_get(start->parent, "matrix"))) {
+        cost = (struct matrix_cost){ .outdated = cost.outdated + leaving };
+        causes[FILE_NEW] = "the keys of matrix";
+    }
+    add_count(counts[FILE_NOTHING], "kept", NULL, out);
+    add_count(counts[FILE_RESUME] + counts[FILE_EDIT], "continued", causes[FILE_EDIT],
+              out);
+    add_count(counts[FILE_NEW], "added", causes[FILE_NEW], out);
+    add_count(counts[FILE_REPLACE], "started over", causes[FILE_REPLACE], out);
+    add_count(start->matrix.len - start->matrix.selected, "not selected",
+              causes[FILE_NOTHING], out);
+    add_count(leaving, "removed from the table but still stored", NULL, out);
+    if (start->by_label && counts[FILE_NEW] + counts[FILE_REPLACE] > 0) {
+        strbuf_adds(out, "; the coordinator is of an earlier release, which cannot "
+                         "reuse renamed or replaced cells");
+    }
+    return cost;
 }
 
 /* ---- submitting ---- */
@@ -212,26 +390,48 @@ struct submission {
     const struct where *where;
     const struct ev_submit *common;
     char *parent_id;
-    size_t added, restarted, edited, removed;
+    bool joins; /* another command has created the matrix since it was loaded */
+    bool has_added;
+    json_t *selected;
 };
+
+/* Until the descriptor is closed, other commands of this home create no matrix. It is
+ * -1 where locks are not available. */
+static int lock_creation(const struct where *where)
+{
+    AUTO_FREE char *path =
+        where->connect == NULL ? fsx_path_join(where->home, CREATION_LOCK) : NULL;
+    int fd = -1;
+    while (path != NULL && fsx_lock(path, &fd, NULL, NULL) == ERR_LOCKED) {
+        clock_sleep_ms(LOCK_POLL_MS);
+    }
+    return fd;
+}
 
 static enum err_code write_parent(struct submission *self, struct err *err)
 {
     const struct matrix_start *start = self->start;
     AUTO_FREE char *keys = json_dump_line(start->matrix.keys);
-    if (start->parent == NULL) {
-        AUTO_JSON json_t *tags = json_object_with(TAG_MATRIX, keys);
+    AUTO_FREE char *order = json_dump_line(start->matrix.order);
+    AUTO_JSON json_t *tags = json_object_with(TAG_MATRIX, keys);
+    json_put_str(tags, TAG_MATRIX_ORDER,
+                 strlen(order) <= TAG_VALUE_CHARS_MAX ? order : "{}");
+    AUTO_JSON json_t *parent = start->parent != NULL || wants_new_matrix(start)
+                                   ? json_incref(start->parent)
+                                   : find_parent(self->where, start->matrix.name);
+    if (parent == NULL) {
         const struct parent_run run = { .name = start->matrix.name,
-                                        .experiment = start->cells[0].spec->experiment,
+                                        .experiment = start->first->spec->experiment,
                                         .start_ms = clock_wall().ms,
                                         .tags = tags };
         return parent_run_create(self->where, &run, &self->parent_id, err);
     }
-    self->parent_id = mem_strdup(json_text(start->parent, "id"));
-    AUTO_JSON json_t *tag = json_pack("{ssssss}", "run_id", self->parent_id, "key",
-                                      TAG_MATRIX, "value", keys);
+    self->joins = start->parent == NULL;
+    self->parent_id = mem_strdup(json_text(parent, "id"));
+    AUTO_JSON json_t *batch = json_object_with("run_id", self->parent_id);
     AUTO_JSON json_t *response = NULL;
-    return where_track(self->where, EP_RUN_SET_TAG, tag, &response, err);
+    json_put(batch, "tags", json_pairs(tags, "key", "value"));
+    return where_track(self->where, EP_RUN_LOG_BATCH, batch, &response, err);
 }
 
 /* Also stops it, unless it has ended. */
@@ -251,8 +451,10 @@ static enum err_code remove_cell(const struct where *where,
     return where_steer(where, &stop, NULL, &response, err);
 }
 
-static enum err_code
-send_cell(struct submission *self, size_t index, bool is_new, struct err *err)
+static enum err_code send_cell(struct submission *self,
+                               size_t index,
+                               enum file_decision decision,
+                               struct err *err)
 {
     const struct cell_start *cell = &self->start->cells[index];
     const struct origin *origin = &self->common->origin;
@@ -269,79 +471,64 @@ send_cell(struct submission *self, size_t index, bool is_new, struct err *err)
     for (size_t i = 0; i < origin->tags_len; i++) {
         tags[len++] = origin->tags[i];
     }
-    struct ev_submit submit = spec_file_submit(&cell->file, is_new);
+    bool is_new = decision == FILE_NEW || decision == FILE_REPLACE;
+    struct ev_submit submit = spec_file_submit(&cell->file, is_new && !self->joins);
     submit.text = cell->spec->text; /* without the password of its project */
     submit.origin = (struct origin){ origin->package, tags, len };
     submit.reserve = self->common->reserve;
-    submit.edits = submit.continues = !is_new;
+    if (!is_new && !self->start->by_label) {
+        submit.cell = json_text(cell->stored, "id");
+        submit.only_relabels = decision == FILE_NOTHING;
+    }
+    submit.edits = submit.continues = !is_new && !submit.only_relabels;
     AUTO_JSON json_t *args = where_submit_args(&submit);
     AUTO_JSON json_t *response = NULL;
     if (where_request(self->where, "submit", args, &response, err) != ERR_OK) {
         return err_wrap(err, "cell %s", cell->spec->name);
     }
-    bool is_created = strcmp(json_text(response, "status"), "created") == 0;
-    self->added +=
-        cell->stored == NULL || (!is_created && json_flag(cell->stored, "removed"));
-    self->restarted += cell->stored != NULL && is_created;
-    self->edited += json_str(response, "changed") != NULL;
+    self->has_added |= strcmp(json_text(response, "status"), "created") == 0;
+    if (decision != FILE_NOTHING) {
+        json_put_bool(self->selected, json_text(response, "id"), true);
+    }
     return ERR_OK;
 }
 
 static enum err_code submit_cell(struct submission *self, size_t index, struct err *err)
 {
-    const struct cell_start *cell = &self->start->cells[index];
+    const struct matrix_cell *cell = &self->start->matrix.cells[index];
+    const json_t *stored = self->start->cells[index].stored;
     enum file_decision decision = matrix_start_decide(self->start, index);
-    if (decision == FILE_NOTHING && !json_flag(cell->stored, "removed")) {
+    bool is_in_place = json_flag(stored, "current")
+                       && strcmp(json_text(stored, "cell"), cell->values) == 0;
+    if (decision == FILE_NOTHING && cell->is_selected) {
+        json_put_bool(self->selected, json_text(stored, "id"), true);
+    }
+    if (decision == FILE_NOTHING
+        && (stored == NULL || is_in_place
+            || (self->start->by_label && !cell->is_selected))) {
         return ERR_OK;
     }
-    enum err_code code =
-        send_cell(self, index, decision == FILE_NEW || decision == FILE_REPLACE, err);
+    enum err_code code = send_cell(self, index, decision, err);
     return code == ERR_OK && decision == FILE_REPLACE
-               ? remove_cell(self->where, cell->stored, "its cell starts over", err)
+               ? remove_cell(self->where, stored, "its cell starts over", err)
                : code;
 }
 
-static enum err_code remove_left_over(struct submission *self, struct err *err)
+static enum err_code remove_left_over(const struct submission *self, struct err *err)
 {
-    const char *values = NULL;
-    json_t *cell = NULL;
-    json_object_foreach(self->start->left_over, values, cell)
-    {
-        if (json_flag(cell, "removed")) {
-            continue;
-        }
-        self->removed++;
-        if (remove_cell(self->where, cell, "the file no longer has this cell", err)
-            != ERR_OK) {
-            return err->code;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < json_array_size(self->start->stored) && code == ERR_OK;
+         i++) {
+        const json_t *row = json_array_get(self->start->stored, i);
+        /* The command that displaced it was killed before it could stop it. */
+        bool is_stray = strcmp(json_text(row, "cell"), CELL_UNLABELLED) == 0
+                        && !start_has_ended(row);
+        if (!json_flag(row, "taken") && (!json_flag(row, "removed") || is_stray)) {
+            code =
+                remove_cell(self->where, row, "the file no longer has this cell", err);
         }
     }
-    return ERR_OK;
-}
-
-static void put_changes(const struct submission *self, json_t *response)
-{
-    const struct {
-        size_t count;
-        const char *what;
-    } parts[] = { { self->added, "added" },
-                  { self->edited, "edited" },
-                  { self->restarted, "started over" },
-                  { self->removed, "removed from the table, but still stored" } };
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-    for (size_t i = 0; i < ARRAY_LEN(parts) && self->start->parent != NULL; i++) {
-        if (parts[i].count > 0) {
-            strbuf_addf(&text, "%s%zu cell%s %s", text.len > 0 ? ", " : "",
-                        parts[i].count, parts[i].count == 1 ? "" : "s", parts[i].what);
-        }
-    }
-    json_put_optional(response, "changed_cells",
-                      text.len > 0 ? strbuf_cstr(&text) : NULL);
-    json_put_bool(response, "added", self->added + self->restarted > 0);
-    json_put_str(response, "status",
-                 self->start->parent == NULL ? "created"
-                 : start_has_ended(response) ? "finished"
-                                             : "resumed");
+    return code;
 }
 
 enum err_code matrix_start_submit(const struct matrix_start *start,
@@ -350,13 +537,17 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
                                   json_t **out,
                                   struct err *err)
 {
-    struct submission self = { .start = start, .where = where, .common = common };
+    AUTO_JSON json_t *selected = json_object();
+    struct submission self = {
+        .start = start, .where = where, .common = common, .selected = selected
+    };
     AUTO_JSON json_t *service = where_service(where, NULL);
     if (service != NULL && !json_flag(service, "runs_matrices")) {
         return err_set(
             err, ERR_STATE,
             "the coordinator is of an earlier release, which cannot run a matrix");
     }
+    AUTO_FD int lock = start->parent == NULL ? lock_creation(where) : -1;
     enum err_code code = write_parent(&self, err);
     for (size_t i = 0; i < start->matrix.len && code == ERR_OK; i++) {
         code = submit_cell(&self, i, err);
@@ -365,7 +556,15 @@ enum err_code matrix_start_submit(const struct matrix_start *start,
     code = code == ERR_OK ? where_ask(where, "guest", "sweep", self.parent_id, out, err)
                           : code;
     if (code == ERR_OK) {
-        put_changes(&self, *out);
+        json_put_bool(*out, "added", self.has_added);
+        json_put_str(*out, "status",
+                     start->parent == NULL   ? "created"
+                     : start_has_ended(*out) ? "finished"
+                                             : "resumed");
+    }
+    if (code == ERR_OK && start->matrix.has_selection
+        && json_flag(service, "relabels_cells")) {
+        json_put(*out, "selected", json_incref(selected));
     }
     mem_free(self.parent_id);
     return code;

@@ -12,23 +12,25 @@
 struct cell_start {
     struct spec_file file;
     struct sweep_spec *spec;
-    json_t *stored; /* its row of the query `cells`; NULL: it is new */
-    enum key_change change;
+    /* Its stored sweep, as a row of the query `cells`; borrowed. NULL: it has none. */
+    const json_t *stored;
+    struct file_facts facts; /* without the wish */
+    char *cause;             /* the keys that make that sweep's results incomparable */
 };
 
 /* Starts zeroed, and owns everything. */
 struct matrix_start {
     struct sweep_matrix matrix; /* without cells if the file is one sweep */
     struct cell_start *cells;
-    uint64_t trials;   /* of all cells; 0: not known */
-    json_t *parent;    /* as `show` gives it; NULL: the matrix is new */
-    json_t *left_over; /* by their values, the stored cells that the file lacks */
-    /* Cells with work that may not be comparable after the file's changes. They start
-     * over, unless the user keeps them. */
-    size_t outdated;
-    char *difference;     /* the first one's name and keys */
-    bool must_start_over; /* one of them cannot be kept */
-    bool keeps_outdated;
+    const struct cell_start *first; /* of the selected cells */
+    uint64_t trials;                /* of the selected cells; 0: not known */
+    json_t *parent;                 /* as `show` gives it; NULL: the matrix is new */
+    /* The rows of its cells. "current" marks those in the table, and "taken" those that
+     * a cell of the file refers to. */
+    json_t *stored;
+    enum file_wish wish; /* or the user's answer */
+    bool by_label;       /* the coordinator is too old to relabel cells */
+    struct err refusal;  /* why the file cannot run at present */
 };
 
 /* Validates all cells and pins the file's inputs. Stores nothing. */
@@ -41,8 +43,18 @@ enum err_code matrix_start_load(struct spec_file *file,
 /* Never FILE_ASK or FILE_REFUSE, but the engine may still refuse an edit. */
 enum file_decision matrix_start_decide(const struct matrix_start *start, size_t index);
 
+struct matrix_cost {
+    size_t outdated;   /* cells that start over because the file has changed */
+    bool may_continue; /* with WISH_CONTINUE, they keep their results instead */
+};
+
+/* Appends what running the file does to the stored matrix, if there is one. */
+struct matrix_cost matrix_start_cost(const struct matrix_start *start,
+                                     struct strbuf *out);
+
 /* Needs a running coordinator. `common` gives the cells their origin and holder. *out
- * is like the response to a sweep's submission, with "added": cells were created. */
+ * is like the response to a sweep's submission, with "added": cells were created,
+ * and "selected": {id: true}, if only those cells are to run. */
 enum err_code matrix_start_submit(const struct matrix_start *start,
                                   const struct where *where,
                                   const struct ev_submit *common,

@@ -20,8 +20,8 @@ struct start_request start_request_of(const struct spec_file *file,
     if (matrix->matrix.len == 0) {
         return (struct start_request){ .file = file, .spec = spec };
     }
-    return (struct start_request){ .file = &matrix->cells[0].file,
-                                   .spec = matrix->cells[0].spec,
+    return (struct start_request){ .file = &matrix->first->file,
+                                   .spec = matrix->first->spec,
                                    .matrix = matrix };
 }
 
@@ -136,14 +136,30 @@ static void notify_continuing(const struct start_request *request, const json_t 
     }
 }
 
+/* A selection of cells has workers of its own, which the same command finds again. The
+ * name has the form of an id; owned. */
+static char *name_selection(const char *matrix_id, const json_t *cells)
+{
+    AUTO_FREE char *ids = json_dump_line(cells);
+    return mem_printf("%016llx%.16s", (unsigned long long)str_hash64(str_from(ids)),
+                      matrix_id);
+}
+
+/* A detached launch is continued by its id alone, so it holds the whole matrix. */
 static enum err_code hold(const struct start_request *request,
                           struct local_workers *workers,
-                          const char *id,
+                          const json_t *sweep,
                           struct err *err)
 {
+    const char *id = json_text(sweep, "id");
+    if (request->launch_id == NULL && !workers->config.attachment.is_detached) {
+        workers->cells = json_deep_copy(json_object_get(sweep, "selected"));
+    }
+    AUTO_FREE char *holder = workers->cells != NULL
+                                 ? name_selection(id, workers->cells)
+                                 : mem_strdup(text_or(request->launch_id, id));
     held_sweeps_add(workers->held, id);
-    enum err_code code =
-        local_workers_hold(workers, text_or(request->launch_id, id), err);
+    enum err_code code = local_workers_hold(workers, holder, err);
     if (code == ERR_OK) {
         agent_dir_keep_for(&workers->dir, id);
     }
@@ -189,7 +205,7 @@ enum err_code start_reach(const struct start_request *request,
     const json_t *sweep = request->file != NULL ? *out : earlier;
     const char *id = json_text(sweep, "id");
     notify_continuing(request, sweep);
-    if (hold(request, workers, id, err) != ERR_OK) {
+    if (hold(request, workers, sweep, err) != ERR_OK) {
         return err->code;
     }
     enum err_code code = request->sweep != NULL

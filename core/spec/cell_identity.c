@@ -10,6 +10,7 @@
 #include "core/spec/input_spec.h"
 #include "core/spec/point.h"
 #include "core/spec/results.h"
+#include "core/spec/space_map.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_keys.h"
 #include "core/spec/spec_set.h"
@@ -132,4 +133,14 @@ char *cell_identity(const struct sweep_spec *spec)
     char *text = mem_alloc(len + 1);
     json_dumpb(parts, text, len, JSON_SORT_KEYS);
     return text;
+}
+
+bool cell_may_continue(const struct sweep_spec *was, const struct sweep_spec *now)
+{
+    AUTO_JSON json_t *before = json_object();
+    AUTO_JSON json_t *after = json_object();
+    put_fixed_facts(was, before);
+    put_fixed_facts(now, after);
+    return json_equal(before, after) && sweep_spec_change(was, now).kind != CHANGE_FIXED
+           && (!was->once || space_same_points(was->space, now->space));
 }

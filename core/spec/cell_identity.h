@@ -9,6 +9,9 @@
 /* Text that is equal exactly for the same cells; owned. It is never stored. */
 char *cell_identity(const struct sweep_spec *spec) MUST_USE;
 
+/* Whether an edit can take a cell from one identity to the other. */
+bool cell_may_continue(const struct sweep_spec *was, const struct sweep_spec *now);
+
 /* Whether the trials of a cell can differ in it: it has a range or a condition. */
 bool param_varies(const struct param *param);
 

@@ -32,7 +32,6 @@ struct expansion {
     double *x;               /* the current cell in that space */
     struct map_str optional; /* parameters that some override declares */
     struct map_str names;    /* of the cells so far */
-    size_t selected;         /* among them */
     bool searches;           /* some cell has a space */
 };
 
@@ -491,7 +490,7 @@ static void add_cell(struct expansion *e, struct yaml_node *tree, size_t number)
     }
     struct matrix_cell *cell = &e->matrix->cells[e->matrix->len++];
     identify_cell(e, cell);
-    e->selected += cell->is_selected;
+    e->matrix->selected += cell->is_selected;
     tree = with_key(e, tree, "name", new_scalar(e, cell->name, NULL));
     apply_overrides(e, &tree, cell->name);
     fold_conditions(e, &tree, &uses);
@@ -671,7 +670,7 @@ static void expand_cells(struct expansion *e)
     for (size_t i = 0; i < count && spec_map_is_good(&file); i++) {
         add_cell(e, shared, i);
     }
-    if (count > 0 && e->selected == 0 && spec_map_is_good(&file)) {
+    if (count > 0 && matrix->selected == 0 && spec_map_is_good(&file)) {
         spec_fail(spec_get(file.item, "forbid"),
                   "'forbid' excludes every %scell of 'matrix'",
                   matrix->len > 0 ? "selected " : "");

@@ -26,6 +26,7 @@ struct sweep_matrix {
     json_t *order;             /* TAG_MATRIX_ORDER */
     struct matrix_cell *cells; /* the last key changes fastest */
     size_t len;                /* 0: the file has no matrix */
+    size_t selected;           /* cells; at least one */
     bool has_selection;        /* otherwise all cells are selected */
     json_t *must_pass; /* object of the keys that have no effect unless the program gets
                           them */

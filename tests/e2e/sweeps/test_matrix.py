@@ -4,8 +4,9 @@
 import os
 import subprocess
 
-from lab import Lab, equal, main, wait_for
+from lab import WINNOW, Lab, equal, main, wait_for
 from mock_pool import pool_program
+from terminal import Terminal
 
 TRIAL = """echo "$1 $2 $3 $4 ${{PLACE:-here}}" >>{top}/ran
 while [ -e {top}/block ]; do sleep 0.05; done
@@ -66,6 +67,62 @@ def only_what_is_missing_runs(lab: Lab) -> None:
     equal(ran_by(lab, "confirm", "paper", "-k", "1", "--repeats", "3"),
           runs(xs=[1], seeds=(1, 2, 3)))
     equal(table(lab), {"a flat": 112, "a deep": 212})
+
+
+def cells_follow_their_programs(lab: Lab) -> None:
+    path = write(lab, "a, b")
+    lab.winnow("run", path, *NO_PAGE)
+    equal(lab.json("plan", write(lab, "a, b", depth=3))["cost"],
+          "2 cells kept, 2 started over (the file differs in params.depth)")
+    terminal = Terminal([WINNOW, "run", path, *NO_PAGE], cwd=lab.folder, env=lab.env)
+    assert "2 started over" in terminal.expect("[c/N] ")
+    terminal.type("\n")
+    terminal.finish()
+    equal(ran_by(lab, "run", write(lab, "b, a")), [])
+    equal(lab.json("best", "paper.a.deep")["value"], 210)
+    swapped = lab.read(path).replace("deep", "flat").replace("flat", "deep", 1)
+    lab.write(path, swapped.replace("depth", "layers").replace("[1, 2]", "[1, 2, 3]"))
+    equal(ran_by(lab, "run", path), runs("ab", xs=[3]))
+    equal(list(table(lab).items()),
+          [("b deep", 110), ("b flat", 210), ("a deep", 110), ("a flat", 210)])
+    equal(lab.json("best", "paper.a.deep")["value"], 110)
+    assert not lab.json("show", "paper.a.deep").get("warnings")
+    equal(ran_by(lab, "run", path, "--new", "--set", "matrix.method=deep",
+                 "--set", "matrix.dataset=[a]"), runs(depths=[1], xs=(1, 2, 3)))
+    equal(len(table(lab)), 4)
+
+
+def a_label_replaces_a_passed_value(lab: Lab) -> None:
+    path = write(lab)
+    lab.winnow("run", path, *NO_PAGE)
+    text = lab.read(path).replace("{dataset}", "{data}")
+    lab.write(path, text.replace("[a]", "{A: {params: {data: a}}}"))
+    equal(ran_by(lab, "run", path), [])
+    equal(table(lab), {"A flat": 110, "A deep": 210})
+
+
+def rows_run_side_by_side(lab: Lab) -> None:
+    path, block = write(lab, "a, b, c"), lab.write("block", "")
+    rows = [lab.start("run", path, "--set", f"matrix.dataset={row}", "--slots", "1", *NO_PAGE,
+                      env={"PLACE": row}) for row in "ab"]
+    wait_for("both rows", lambda: len(lab.lines("ran")) == 2)
+    os.remove(block)
+    equal([row.wait() for row in rows], [0, 0])
+    equal(sorted(lab.lines("ran")), runs("a", place="a") + runs("b", place="b"))
+    equal(len(table(lab)), 4)
+
+
+def unfinished_cells_wait_for_their_turn(lab: Lab) -> None:
+    random = ("--set", "search.sampler=random", "--set", "budget.trials=2")
+    block = lab.write("block", "")
+    first = lab.start("run", write(lab), *random, *NO_PAGE)
+    wait_for("a trial", lambda: lab.lines("ran"))
+    first.end()
+    os.remove(block)
+    equal(ran_by(lab, "run", write(lab, "a, b"), *random, "--set", "matrix.dataset=b"), runs("b"))
+    equal(ran_by(lab, "run", write(lab, "b"), *random), [])
+    equal(ran_by(lab, "run", write(lab, "a, b"), *random), runs("a"))
+    equal(lab.json("show", "paper")["trials"]["cancelled"], 0)
 
 
 def failed_cells_run_again(lab: Lab) -> None:
@@ -163,4 +220,5 @@ def cells_that_share_a_file_get_a_warning(lab: Lab) -> None:
 
 main(only_what_is_missing_runs, failed_cells_run_again, cells_equal_single_sweeps,
      a_detached_matrix_keeps_its_pool, a_submitted_matrix_is_stopped_and_resumed,
-     cells_that_share_a_file_get_a_warning, changed_code_and_data)
+     cells_that_share_a_file_get_a_warning, changed_code_and_data, cells_follow_their_programs,
+     a_label_replaces_a_passed_value, rows_run_side_by_side, unfinished_cells_wait_for_their_turn)

@@ -4,6 +4,9 @@
 
 #include "base/json_reader.h"
 #include "client/project/spec_load.h"
+#include "core/spec/cell_identity.h"
+#include "core/spec/cell_match.h"
+#include "core/spec/spec_keys.h"
 #include "tests/lib/test.h"
 
 #define HEAD "sweep: 1\nname: p\n"
@@ -44,7 +47,7 @@ static char *describe_file(const char *body, const char *set)
         strbuf_adds(&seen, err.msg);
         return strbuf_take(&seen);
     }
-    for (size_t i = 0; i < matrix.len; i++) {
+    for (size_t i = 0; i < matrix.selected; i++) {
         const json_t *cell = json_array_get(json_object_get(plan, "cells"), i);
         const json_t *argv = json_object_get(
             json_array_get(json_object_get(cell, "samples"), 0), "argv");
@@ -191,11 +194,114 @@ static void test_suggestion(void **state)
     }
 }
 
+#define LR "\nspace: {lr: {choice: [1, 2]}}" TUNE
+
+/* clang-format off */
+static const struct {
+    bool is_same;
+    const char *a, *b;
+} identities[] = {
+    { true, "t --heads 4", "t [ --heads {heads} ]\nparams: {heads: 4}" },
+    { true, "t", "t [ --heads {heads} ]\nparams: {heads: {choice: [0], when: false}}" },
+    { true, "t --fast", "t {--fast} {--slow}\nparams: {fast: true, slow: false}" },
+    { true, "t\nparams: {a: 1, b: 2}", "t\nparams: {b: 2, a: 1}\nrepeats: 3" },
+    { true, "t {lr}" LR, "t {lr}\nspace: {lr: {float: [0, 9]}}" TUNE },
+    { true, "t {lr} 5" LR, "t {lr} {d}\nspace: {d: 5, lr: {int: [1, 2]}}" TUNE },
+    { true, "t {lr} {a}\nparams: {a: 5}\nenqueue: [{lr: 1}]" LR,
+            "t {lr} {b}\nparams: {b: 5}\nenqueue: [{lr: 2}]" LR },
+    { true, "t", "t\nproject: {freeze: true}\nrun: {resources: {cpus: 2}}" },
+    { false, "t a b", "t 'a b'" },
+    { false, "t 0", "t {seed}" },
+    { false, "t\nparams: {a: 1}", "t\nparams: {a: 2}" },
+    { false, "t {lr}" LR, "t {lr}\nspace: {lr: 1}" TUNE },
+    { false, "t [ -a {lr} ]" LR, "t -a [ {lr} ]" LR },
+    { false, "t {lr}" LR, "t {lr}" LR GRID },
+    { false, "t\nobjective: {metric: a, goal: min}", "t\nobjective: {metric: a, goal: max}" },
+    { false, "t", "t\nproject: {workdir: sub}" },
+};
+/* clang-format on */
+
+/* The only cell of a matrix with this command, worded as `stored` if that is given. */
+static struct sweep_spec *cell_of(const char *command, const struct sweep_spec *stored)
+{
+    AUTO_FREE char *body = mem_printf("matrix: {m: {x: {}}}\ncommand: %s", command);
+    AUTO_SPEC_FILE struct spec_file file = file_of(body, NULL);
+    AUTO_SPEC_FILE struct spec_file own = { .text = NULL };
+    AUTO_MATRIX struct sweep_matrix matrix = { .len = 0 };
+    struct sweep_spec *spec = NULL;
+    struct err err = { 0 };
+    assert_ok(matrix_file_read(&file, NULL, &matrix, &err), &err);
+    AUTO_FREE char *text = stored != NULL ? matrix_cell_rebase(matrix.cells, stored)
+                                          : mem_strdup(matrix.cells->text);
+    assert_ok(matrix_file_cell(&file, text, &own, &spec, &err), &err);
+    return spec;
+}
+
+static void test_identities(void **state)
+{
+    UNUSED(state);
+    for (size_t i = 0; i < ARRAY_LEN(identities); i++) {
+        AUTO_SWEEP_SPEC struct sweep_spec *a = cell_of(identities[i].a, NULL);
+        AUTO_SWEEP_SPEC struct sweep_spec *b = cell_of(identities[i].b, NULL);
+        AUTO_FREE char *of_a = cell_identity(a);
+        AUTO_FREE char *of_b = cell_identity(b);
+        if (!identities[i].is_same) {
+            assert_string_not_equal(of_a, of_b);
+            continue;
+        }
+        AUTO_SWEEP_SPEC struct sweep_spec *edit = cell_of(identities[i].b, a);
+        assert_string_equal(of_a, of_b);
+        assert_true(sweep_spec_change(a, edit).kind < CHANGE_PROGRAM);
+    }
+}
+
+/* Each cell is a label, an identity, and '*' if it is current. */
+static size_t read_cells(const char *text, struct cell_match *out)
+{
+    static const char *const letters[] = { "a", "b", "c", "d" };
+    size_t len = strlen(text) / 3;
+    for (size_t i = 0; i < len; i++, text += 3) {
+        const char *label = letters[text[0] - 'a'];
+        out[i] = (struct cell_match){ .identity = letters[text[1] - '1'],
+                                      .name = label,
+                                      .values = label,
+                                      .is_current = text[2] == '*' };
+    }
+    return len;
+}
+
+static void test_matching(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *stored, *file, *partners;
+    } cases[] = {
+        { "a1*b2*", "a2 b1 ", "10" },       /* swapped */
+        { "a1 a1 a2*", "a1 ", "1" },        /* undone */
+        { "a1 b1*", "a1 ", "1" },           /* run again under another label */
+        { "a1 b1 a2*b2*", "a1 b1 ", "01" }, /* twins */
+        { "a1*b1*", "c1 d1 ", "01" },       { "a1*b1 ", "a1 ", "0" },
+        { "a1 a1*", "b1 a1 ", "-1" },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct cell_match stored[4];
+        struct cell_match file[4];
+        size_t len = read_cells(cases[i].file, file);
+        cells_match(file, len, stored, read_cells(cases[i].stored, stored));
+        for (size_t k = 0; k < len; k++) {
+            assert_int_equal(file[k].same != NULL ? '0' + (file[k].same - stored) : '-',
+                             cases[i].partners[k]);
+        }
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(test_cells), TEST(test_mistakes),
-                                        TEST(test_stable_texts),
-                                        TEST(test_labels_in_config),
-                                        TEST(test_suggestion) };
+    const struct CMUnitTest tests[] = {
+        TEST(test_cells),        TEST(test_mistakes),
+        TEST(test_stable_texts), TEST(test_labels_in_config),
+        TEST(test_suggestion),   TEST(test_identities),
+        TEST(test_matching)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

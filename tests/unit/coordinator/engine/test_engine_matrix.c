@@ -15,8 +15,12 @@
 #define NOTIFY "notify: {on: [finished, paused, stopped], command: x}\n"
 #define POOL   "pools: [{name: p, kind: slurm, max_jobs: 4}]\n"
 
-static void
-submit_cell(struct rig *rig, const char *value, unsigned trials, const char *more)
+/* Only relabels the sweep `id`, if that is given. */
+static void submit_as(struct rig *rig,
+                      const char *id,
+                      const char *value,
+                      unsigned trials,
+                      const char *more)
 {
     AUTO_FREE char *text =
         mem_printf(BODY "name: m.%s\nbudget: {trials: %u}\n%s", value, trials, more);
@@ -28,6 +32,8 @@ submit_cell(struct rig *rig, const char *value, unsigned trials, const char *mor
                                           .text_len = strlen(text),
                                           .source = "m.yaml",
                                           .directory = "/",
+                                          .cell = id,
+                                          .only_relabels = id != NULL,
                                           .origin = { NULL, tags, ARRAY_LEN(tags) } };
     event.as.submit.run_id = run_id_from_bytes(
         (const uint8_t[16]){ (uint8_t)value[0], (uint8_t)rig->records.len });
@@ -35,6 +41,12 @@ submit_cell(struct rig *rig, const char *value, unsigned trials, const char *mor
     if (rig->reply_code != ERR_OK) {
         fail_msg("%s", rig->reply);
     }
+}
+
+static void
+submit_cell(struct rig *rig, const char *value, unsigned trials, const char *more)
+{
+    submit_as(rig, NULL, value, trials, more);
 }
 
 static struct sweep_summary summary_of(const struct rig *rig, const char *ref)
@@ -190,6 +202,25 @@ static void test_sizes_share_one_pool(void **state)
     rig_fini(&rig);
 }
 
+static void test_labels_are_swapped_across_a_restart(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    submit_cell(&rig, "a", 1, "");
+    submit_cell(&rig, "b", 2, "");
+    struct run_id first = summary_of(&rig, "m.a").run_id;
+    struct run_id second = summary_of(&rig, "m.b").run_id;
+    submit_as(&rig, first.hex, "b", 9, "");
+    rig_restart(&rig);
+    assert_int_equal(summary_of(&rig, "m").trials_total, 1);
+    assert_int_equal(summary_of(&rig, "m.b").trials_total, 1);
+    submit_as(&rig, second.hex, "a", 9, "");
+    assert_int_equal(summary_of(&rig, "m").trials_total, 3);
+    assert_int_equal(summary_of(&rig, "m.a").trials_total, 2);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -197,6 +228,7 @@ int main(void)
         cmocka_unit_test(test_cells_advance_evenly_on_one_share),
         cmocka_unit_test(test_one_notification_despite_a_failing_cell),
         cmocka_unit_test(test_sizes_share_one_pool),
+        cmocka_unit_test(test_labels_are_swapped_across_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
