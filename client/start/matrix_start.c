@@ -93,23 +93,6 @@ read_stored(struct matrix_start *start, const struct where *where, struct err *e
     return ERR_OK;
 }
 
-/* The differing keys that make results incomparable, or else all of them; owned. */
-static char *find_cause(const struct sweep_spec *was, const struct sweep_spec *now)
-{
-    AUTO_STRBUF struct strbuf all = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_STRBUF struct strbuf severe = STRBUF_INIT(YAML_BYTES_MAX);
-    (void)sweep_spec_diff(was, now, &all);
-    struct str rest = strbuf_str(&all);
-    struct str key;
-    while (str_split_next(&rest, ',', &key)) {
-        key = str_trim(key);
-        if (spec_key_change(key).kind >= CHANGE_PROGRAM) {
-            strbuf_addf(&severe, "%s%.*s", severe.len > 0 ? ", " : "", STR_ARG(key));
-        }
-    }
-    return strbuf_take(severe.len > 0 ? &severe : &all);
-}
-
 /* False if the rest of the file needs its own wording, as when `forbid` uses a constant
  * that has only now got a name. */
 static bool rebase_cell(struct cell_start *cell,
@@ -157,7 +140,7 @@ take_stored(struct matrix_start *start, size_t index, json_t *row, bool is_same)
     }
     cell->facts.change =
         cell_may_continue(stored, cell->spec) ? CHANGE_PROGRAM : CHANGE_FIXED;
-    cell->cause = find_cause(stored, cell->spec);
+    cell->cause = is_same ? mem_strdup("params") : cell_difference(stored, cell->spec);
 }
 
 static enum file_decision decide_cell(const struct matrix_start *start, size_t index)

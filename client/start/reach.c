@@ -130,9 +130,17 @@ static enum err_code resume(const struct start_request *request,
 
 static void notify_continuing(const struct start_request *request, const json_t *sweep)
 {
-    if (request->continuing != NULL && (request->file != NULL || request->sweep != NULL)
-        && strcmp(json_text(sweep, "status"), "created") != 0) {
+    if (request->continuing == NULL || (request->file == NULL && request->sweep == NULL)
+        || strcmp(json_text(sweep, "status"), "created") == 0) {
+        return;
+    }
+    json_t *selected = json_object_get(sweep, "selected");
+    if (selected == NULL) {
         request->continuing(request->ctx, json_text(sweep, "id"));
+    }
+    for (void *at = json_object_iter(selected); at != NULL;
+         at = json_object_iter_next(selected, at)) {
+        request->continuing(request->ctx, json_object_iter_key(at));
     }
 }
 

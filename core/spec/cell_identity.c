@@ -32,7 +32,15 @@ put_part(json_t *parts, const char *section, const char *name, const char *text)
     json_put_str(parts, key, text);
 }
 
-static void put_command_and_params(const struct sweep_spec *spec, json_t *parts)
+static bool fixes_param(const struct sweep_spec *spec, const char *name)
+{
+    int32_t at = spec != NULL ? space_find(spec->space, name) : -1;
+    return at >= 0 && !param_varies(&spec->space->params[at]);
+}
+
+static void put_command_and_params(const struct sweep_spec *spec,
+                                   const struct sweep_spec *other,
+                                   json_t *parts)
 {
     const struct space *space = spec->space;
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
@@ -51,7 +59,7 @@ static void put_command_and_params(const struct sweep_spec *spec, json_t *parts)
                 put_part(parts, "space", param->name, "");
             }
         } else if (!isnan(x[i])
-                   && (gets_all || varies[i]
+                   && (gets_all || varies[i] || fixes_param(other, param->name)
                        || !command_uses_param(spec->command, i))) {
             point_print_value(space, i, x[i], &value);
             strbuf_addf(&value, " %d", (int)space_value(space, i, x[i]).kind);
@@ -111,28 +119,55 @@ static void put_fixed_facts(const struct sweep_spec *spec, json_t *parts)
     for (size_t i = 0; i < spec->outputs_len; i++) {
         put_part(parts, "outputs", spec->outputs[i].path, "");
     }
-    for (size_t i = 0; i < objectives_len(spec); i++) {
+    for (size_t i = 0; spec->more_len > 0 && i < objectives_len(spec); i++) {
         const struct objective *objective = results_at(spec, i);
         AUTO_FREE char *how =
             mem_printf("%zu %d %d", i, (int)objective->goal, (int)objective->read);
         put_part(parts, "objectives", objective->metric, how);
     }
-    json_put_bool(parts, "once", spec->once);
-    json_put_bool(parts, "grid", spec->sampler->count != NULL);
+    json_put_bool(parts, "space", spec->once);
+    json_put_bool(parts, "search.sampler", spec->sampler->count != NULL);
+}
+
+/* Values that `other` (may be NULL) fixes too are listed even if the command has them.
+ */
+static json_t *collect_parts(const struct sweep_spec *spec,
+                             const struct sweep_spec *other)
+{
+    json_t *parts = json_object();
+    put_command_and_params(spec, other, parts);
+    put_keys(spec, parts);
+    put_fixed_facts(spec, parts);
+    json_put_optional(parts, "config (the content of its file)",
+                      spec->config != NULL ? spec->config->sha256 : NULL);
+    return parts;
 }
 
 char *cell_identity(const struct sweep_spec *spec)
 {
-    AUTO_JSON json_t *parts = json_object();
-    put_command_and_params(spec, parts);
-    put_keys(spec, parts);
-    put_fixed_facts(spec, parts);
-    json_put_optional(parts, CONFIG_HASH_KEY,
-                      spec->config != NULL ? spec->config->sha256 : NULL);
+    AUTO_JSON json_t *parts = collect_parts(spec, NULL);
     size_t len = json_dumpb(parts, NULL, 0, JSON_SORT_KEYS);
     char *text = mem_alloc(len + 1);
     json_dumpb(parts, text, len, JSON_SORT_KEYS);
     return text;
+}
+
+char *cell_difference(const struct sweep_spec *was, const struct sweep_spec *now)
+{
+    AUTO_JSON json_t *before = collect_parts(was, now);
+    AUTO_JSON json_t *after = collect_parts(now, was);
+    AUTO_JSON json_t *all = json_copy(before);
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(SIZE_MAX / 2);
+    json_object_update(all, after);
+    json_object_del(all, "command"); /* it differs whenever one of its values does */
+    for (void *at = json_object_iter(all); at != NULL;
+         at = json_object_iter_next(all, at)) {
+        const char *key = json_object_iter_key(at);
+        if (!json_equal(json_object_get(before, key), json_object_get(after, key))) {
+            strbuf_addf(&keys, "%s%s", keys.len > 0 ? ", " : "", key);
+        }
+    }
+    return mem_strdup(keys.len > 0 ? keys.ptr : "command");
 }
 
 bool cell_may_continue(const struct sweep_spec *was, const struct sweep_spec *now)

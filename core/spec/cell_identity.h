@@ -9,6 +9,9 @@
 /* Text that is equal exactly for the same cells; owned. It is never stored. */
 char *cell_identity(const struct sweep_spec *spec) MUST_USE;
 
+/* The keys that give them different identities, as a list for messages; owned. */
+char *cell_difference(const struct sweep_spec *was,
+                      const struct sweep_spec *now) MUST_USE;
 /* Whether an edit can take a cell from one identity to the other. */
 bool cell_may_continue(const struct sweep_spec *was, const struct sweep_spec *now);
 

@@ -84,7 +84,7 @@ def cells_follow_their_programs(lab: Lab) -> None:
     lab.write(path, swapped.replace("depth", "layers").replace("[1, 2]", "[1, 2, 3]"))
     equal(ran_by(lab, "run", path), runs("ab", xs=[3]))
     equal(list(table(lab).items()),
-          [("b deep", 110), ("b flat", 210), ("a deep", 110), ("a flat", 210)])
+          [("b deep", 110), ("a deep", 110), ("b flat", 210), ("a flat", 210)])
     equal(lab.json("best", "paper.a.deep")["value"], 110)
     assert not lab.json("show", "paper.a.deep").get("warnings")
     equal(ran_by(lab, "run", path, "--new", "--set", "matrix.method=deep",
