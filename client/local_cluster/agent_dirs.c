@@ -69,10 +69,10 @@ static bool is_kept(const char *home, unsigned number)
            || strcmp(state, sweep_state_name(SWEEP_PAUSED)) == 0;
 }
 
-/* 0: none is. */
-static unsigned number_kept_for(const char *home, const char *sweep_id)
+/* The first one above `after`; 0: none is. */
+static unsigned number_kept_for(const char *home, const char *sweep_id, unsigned after)
 {
-    for (unsigned n = 1; sweep_id != NULL && !is_past_last(home, n); n++) {
+    for (unsigned n = after + 1; sweep_id != NULL && !is_past_last(home, n); n++) {
         AUTO_FREE char *id = sweep_of(home, n);
         if (id != NULL && strcmp(id, sweep_id) == 0) {
             return n;
@@ -83,7 +83,15 @@ static unsigned number_kept_for(const char *home, const char *sweep_id)
 
 bool agent_dir_is_kept_for(const char *home, const char *sweep_id)
 {
-    return number_kept_for(home, sweep_id) > 0;
+    return number_kept_for(home, sweep_id, 0) > 0;
+}
+
+static bool is_matrix(const char *home, const char *id)
+{
+    const struct where where = { .home = home };
+    AUTO_JSON json_t *shown = NULL;
+    return where_ask(&where, "show", "ref", id, &shown, NULL) == ERR_OK
+           && json_object_get(shown, "matrix") != NULL;
 }
 
 enum err_code agent_dir_choose(const char *home,
@@ -92,10 +100,14 @@ enum err_code agent_dir_choose(const char *home,
                                struct agent_dir *out,
                                struct err *err)
 {
-    unsigned own = number_kept_for(home, sweep_id);
-    if (own > 0) {
-        enum err_code code = lock(home, own, true, out, err);
-        return code == ERR_LOCKED ? sweep_already_running(sweep_id, err) : code;
+    unsigned own = number_kept_for(home, sweep_id, 0);
+    /* Other commands may be running other cells, each in a directory of its own. */
+    bool is_shared = own > 0 && is_matrix(home, sweep_id);
+    for (; own > 0; own = number_kept_for(home, sweep_id, own)) {
+        enum err_code code = lock(home, own, adopts || !is_shared, out, err);
+        if (code != ERR_LOCKED || !is_shared) {
+            return code == ERR_LOCKED ? sweep_already_running(sweep_id, err) : code;
+        }
     }
     /* A lone command continues its predecessor's sweep, and needs that spool. */
     bool takes_first = adopts;

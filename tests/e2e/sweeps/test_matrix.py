@@ -102,14 +102,22 @@ def a_label_replaces_a_passed_value(lab: Lab) -> None:
 
 
 def rows_run_side_by_side(lab: Lab) -> None:
-    path, block = write(lab, "a, b, c"), lab.write("block", "")
-    rows = [lab.start("run", path, "--set", f"matrix.dataset={row}", "--slots", "1", *NO_PAGE,
-                      env={"PLACE": row}) for row in "ab"]
-    wait_for("both rows", lambda: len(lab.lines("ran")) == 2)
+    path, block = write(lab, "a, b, c, d"), lab.write("block", "")
+
+    def start(row: str, selects=True):
+        selection = ("--set", f"matrix.dataset={row}") * selects
+        return lab.start("run", path, *selection, "--slots", "1", *NO_PAGE, env={"PLACE": row})
+
+    commands = [start("a"), start("b")]
+    wait_for("two rows of a new matrix", lambda: len(lab.lines("ran")) == 2)
+    commands.append(start("c"))
+    wait_for("a later row", lambda: len(lab.lines("ran")) == 3)
+    commands.append(start("d", selects=False))
+    wait_for("the rest", lambda: len(lab.lines("ran")) == 4)
     os.remove(block)
-    equal([row.wait() for row in rows], [0, 0])
-    equal(sorted(lab.lines("ran")), runs("a", place="a") + runs("b", place="b"))
-    equal(len(table(lab)), 4)
+    equal([command.wait() for command in commands], [0] * 4)
+    equal(sorted(lab.lines("ran")), [run for row in "abcd" for run in runs(row, place=row)])
+    equal(len(table(lab)), 8)
 
 
 def unfinished_cells_wait_for_their_turn(lab: Lab) -> None:
