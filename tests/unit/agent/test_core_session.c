@@ -341,6 +341,22 @@ static void test_restored_reports_before_a_gap_are_done(void **state)
     rig_fini(&rig);
 }
 
+/* The coordinator gives up the attempts that a stalled hello lacks. */
+static void test_a_welcome_that_omits_an_attempt_gets_a_new_hello(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    const struct verdict keep = { .key = rig_key(1, 0), .verdict = VERDICT_KEEP };
+    rig_init(&rig, 2);
+    rig_ready(&rig);
+    rig_started(&rig, rig_assign(&rig, 1, 0));
+    rig_welcome(&rig, "home-1", &keep, 1);
+    assert_int_equal(rig_count(&rig, AGENT_FX_HELLO), 0);
+    rig_welcome(&rig, "home-1", NULL, 0);
+    assert_int_equal(rig_get(&rig, AGENT_FX_HELLO)->as.hello.held_len, 1);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +376,7 @@ int main(void)
         TEST(test_restored_reports_are_presented_and_an_unended_one_is_lost),
         TEST(test_restored_reports_of_an_unknown_home_are_not_presented),
         TEST(test_restored_reports_before_a_gap_are_done),
+        TEST(test_a_welcome_that_omits_an_attempt_gets_a_new_hello),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

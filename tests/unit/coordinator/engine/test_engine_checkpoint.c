@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "coordinator/engine/explain/explain.h"
+#include "core/repeat.h"
+#include "pruners/registry.h"
 #include "tests/lib/engine_rig.h"
 #include "tests/lib/test.h"
 
@@ -299,6 +301,75 @@ static void test_what_moved_is_thrown_away(void **state)
     rig_fini(&rig);
 }
 
+/* The request to remove the old checkpoint could arrive after the new one is saved. */
+static void test_a_trial_that_came_back_keeps_its_checkpoint(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    run_first(&rig, LOCAL);
+    for (uint32_t peer = 2; peer <= 3; peer++) { /* it moves to b, and back to a */
+        rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = peer - 1 });
+        rig_hello(&rig, peer, peer == 2 ? "b" : "a", 1, 20);
+        rig_advance(&rig, RIG_LEASE_MS - 1);
+        heartbeat(&rig, peer);
+        rig_advance(&rig, 1);
+        assert_true(attempt_key_eq(last_of(&rig, REC_ASSIGNED)->key, key(0, peer)));
+        if (peer == 2) {
+            begins(&rig, peer, key(0, 2), false);
+        }
+    }
+    rig_ended(&rig, 3, key(0, 1), 4, END_LOST);
+    assert_false(dropped(&rig));
+    rig_fini(&rig);
+}
+
+static void test_failed_repeats_need_no_checkpoint_of_the_first_run(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, 1, "a", 1, 20);
+    rig_submit(&rig, LOCAL "repeats: 3\n");
+    rig_whole(&rig, 1, key(0, 1), "acc", 1);
+    rig_ended(&rig, 1, key(run_number(0, 2), 1), 1, END_FAILED);
+    rig_ended(&rig, 1, key(run_number(0, 3), 1), 1, END_FAILED);
+    assert_int_equal(rig_summary(&rig, "s").counts[TRIAL_FAILED], 1);
+    rig_ended(&rig, 1, key(0, 1), 3, END_EXITED); /* its acknowledgement was lost */
+    assert_true(dropped(&rig));
+    rig_fini(&rig);
+}
+
+static void note_last_entry(void *last, const struct engine_curve *curve)
+{
+    if (attempt_key_eq(curve->key, key(0, 1))) {
+        *(uint64_t *)last = curve->upto;
+    }
+}
+
+/* After a power loss, the agent gives its made-up end the number of a lost point. */
+static void test_a_late_point_stays_out_of_a_restored_curve(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    uint64_t last = 0;
+    const struct report end = { .key = key(0, 1),
+                                .first_seq = 3,
+                                .has_ended = true,
+                                .ended = { .end = END_LOST, .exit_status = -1 } };
+    rig_init_with(&rig, &pruner_registry_all);
+    rig_hello(&rig, 1, "a", 1, 1);
+    rig_submit(&rig, SHARED "stop: {pruner: median}\n");
+    begins(&rig, 1, key(0, 1), false);
+    point(&rig, 1, key(0, 1), 2, 0, 0.5);
+    rig_step(&rig, (struct event){ .kind = EV_REPORT, .peer = 1, .as.report = end });
+    begins(&rig, 1, key(0, 2), true);
+    point(&rig, 1, key(0, 1), 3, 1, 0.9);
+    rig_restart_stored(&rig);
+    engine_each_curve(rig.engine, note_last_entry, &last);
+    assert_int_equal(last, 2);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -313,6 +384,9 @@ int main(void)
         TEST(test_the_first_attempt_alone_may_have_it),
         TEST(test_what_is_over_is_thrown_away),
         TEST(test_what_moved_is_thrown_away),
+        TEST(test_a_trial_that_came_back_keeps_its_checkpoint),
+        TEST(test_failed_repeats_need_no_checkpoint_of_the_first_run),
+        TEST(test_a_late_point_stays_out_of_a_restored_curve),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

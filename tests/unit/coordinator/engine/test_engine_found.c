@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "coordinator/engine/engine_state.h"
+#include "core/repeat.h"
 #include "tests/lib/test.h"
 
 #define HEAD                                                                           \
@@ -229,6 +230,77 @@ static void test_attempts_are_bounded(void **state)
     rig_fini(&rig);
 }
 
+/* Trial 1 may be given up instead of ending, and then passes on no slot. */
+static void test_collected_start_takes_a_slot_beside_a_suspect(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    init_with_collector(&rig);
+    rig_advance(&rig, RIG_LEASE_MS + 1);
+    rig_started(&rig, COLLECTOR, key(1, 2, 1), 1);
+    assert_int_equal(engine_sweep(rig.engine, 1)->occupying, 1);
+    rig_fini(&rig);
+}
+
+/* It may start right after the hello, so the only slot allowed is not free for b. */
+static void check_adopted_prefetch(const char *text, uint32_t user_slots)
+{
+    struct rig rig;
+    const struct held_attempt held = { .key = key(1, 2, 1), .boot = 1 };
+    rig_init(&rig);
+    rig.engine->user_slots = user_slots;
+    rig_hello(&rig, 1, "a", 1, 1);
+    rig_submit(&rig, text);
+    rig_whole(&rig, 1, key(1, 0, 1), "acc", 1.0);
+    assert_true(engine_trial(rig.engine, held.key)->live->prefetch);
+    rig_advance(&rig, RIG_LEASE_MS + 1);
+    rig_clear(&rig);
+    rig_hello_held(&rig, 2, "a", 1, 1, &held, 1);
+    rig_hello(&rig, 3, "b", 1, 1);
+    for (size_t i = 0; i < rig_count(&rig, TO_AGENT_ASSIGN); i++) {
+        assert_true(rig_message(&rig, TO_AGENT_ASSIGN, i)->as.assign.prefetch);
+    }
+    rig_fini(&rig);
+}
+
+static void test_adopted_prefetch_counts_before_it_starts(void **state)
+{
+    UNUSED(state);
+    check_adopted_prefetch(SWEEP_10 "run: {parallel: 1}\n", 0);
+    check_adopted_prefetch(SWEEP_10, 1);
+}
+
+static void finish_with_two_results(struct rig *rig, struct attempt_key at)
+{
+    rig_started(rig, 1, at, 1);
+    rig_point(rig, 1, at, 2, "acc", 1);
+    rig_point(rig, 1, at, 3, "size", 1);
+    rig_ended(rig, 1, at, 4, END_EXITED);
+}
+
+static void test_retried_repeat_joins_the_pareto_front_once(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, 1, "a", 1, 2);
+    rig_submit(&rig, "sweep: 1\nname: s\ncommand: 'true {n}'\nrepeats: 3\n"
+                     "objectives: [{metric: acc}, {metric: size}]\n"
+                     "space: {n: {int: [0, 9]}}\nbudget: {trials: 1}\n");
+    finish_with_two_results(&rig, key(1, 0, 1));
+    finish_with_two_results(&rig, key(1, run_number(0, 2), 1));
+    rig_ended(&rig, 1, key(1, run_number(0, 3), 1), 1, END_FAILED);
+    assert_int_equal(count(&rig, "s", TRIAL_FINISHED), 1);
+    const struct ev_steer retry = { .verb = STEER_RETRY,
+                                    .sweep = "s",
+                                    .trials.states = 1u << TRIAL_FAILED };
+    rig_step(&rig, (struct event){ .kind = EV_STEER, .as.steer = retry });
+    finish_with_two_results(&rig, key(1, run_number(0, 3), 2));
+    assert_int_equal(rig_records(&rig, REC_ENDED), 4);
+    assert_int_equal(engine_sweep(rig.engine, 1)->pareto.len, 1);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -241,6 +313,9 @@ int main(void)
         TEST(test_a_restarted_agent_falls_silent_before_its_result),
         TEST(test_a_trial_beyond_the_budget_blocks_no_repeat),
         TEST(test_attempts_are_bounded),
+        TEST(test_collected_start_takes_a_slot_beside_a_suspect),
+        TEST(test_adopted_prefetch_counts_before_it_starts),
+        TEST(test_retried_repeat_joins_the_pareto_front_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

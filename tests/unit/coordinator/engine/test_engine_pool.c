@@ -695,6 +695,27 @@ static void test_the_reason_to_wait(void **state)
     rig_fini(&rig);
 }
 
+/* The earlier coordinator may have seen the job listed just before it crashed. */
+static void test_a_refused_job_is_polled_twice_after_a_restart(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    size_t polls = 0;
+    begin(&rig, "{kind: slurm, max_jobs: 1}", SWEEP);
+    refuse(&rig);
+    rig_restart(&rig);
+    for (int i = 0; i < 100 && count_calls(&rig, POOL_ASK) == 0; i++) {
+        if (count_calls(&rig, POOL_LOOK) > polls) {
+            polls++;
+            say(&rig, last_call(&rig, POOL_LOOK), true, "");
+        }
+        rig_advance(&rig, POOL_TICK_MS);
+    }
+    assert_int_equal(count_calls(&rig, POOL_ASK), 1);
+    assert_int_equal(polls, 2);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -721,6 +742,7 @@ int main(void)
         TEST(test_trials_start_where_they_can_finish),
         TEST(test_a_late_job_takes_the_trials_of_a_quicker_sweep),
         TEST(test_the_reason_to_wait),
+        TEST(test_a_refused_job_is_polled_twice_after_a_restart),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -363,6 +363,28 @@ static void the_last_resort_follows_a_cancelled_retry(void **state)
     rig_fini(&rig);
 }
 
+static void promoting_the_best_trial_keeps_the_patience(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    static const double values[] = { 0.3, 0.2, 0.1, 0.9, 0.5 };
+    rig_init_with(&rig, &pruner_registry_all);
+    rig_submit(&rig,
+               "sweep: 1\nname: s\ncommand: 'true {n}'\nspace: {n: {int: [0, 99]}}\n"
+               "objective: {metric: acc, goal: max, read: best}\n"
+               "stop: {pruner: asha, min: 1, eta: 5, mode: promote}\n"
+               "run: {checkpoint: local}\nbudget: {trials: 20, patience: 3}\n");
+    rig_hello(&rig, 1, "a", 1, 1);
+    for (uint32_t i = 0; i < ARRAY_LEN(values); i++) {
+        stopped_at(&rig, 1, key(i, 1), 1, values[i]);
+    }
+    assert_int_equal(last_assigned(&rig)->key.trial, 3);
+    rig_hello(&rig, 2, "b", 1, 1);
+    assert_int_equal(last_assigned(&rig)->key.trial, 5);
+    assert_int_equal(engine_trial(rig.engine, key(3, 2))->live->stop, STOP_NONE);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -379,6 +401,7 @@ int main(void)
         TEST(what_it_needs_is_said),
         TEST(the_last_resort_keeps_its_checkpoint),
         TEST(the_last_resort_follows_a_cancelled_retry),
+        TEST(promoting_the_best_trial_keeps_the_patience),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "coordinator/engine/engine_state.h"
+#include "core/repeat.h"
 #include "tests/lib/test.h"
 
 #define BAD  1u /* connections */
@@ -357,6 +358,50 @@ static void test_it_works_when_nobody_else_can(void **state)
     rig_fini(&rig);
 }
 
+static void test_a_repeat_moves_past_a_trial_beyond_the_budget(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, GOOD, "good", 1, 1);
+    rig_submit(&rig,
+               "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc}\n"
+               "space: {n: {int: [0, 9]}}\nbudget: {trials: 2}\nrepeats: 3\n");
+    rig_hello(&rig, BAD, "bad", 1, 2);
+    const struct trial *replaced = oldest(&rig, BAD)->trial;
+    end(&rig, BAD, END_FAILED);  /* a new trial takes its share of the budget */
+    end(&rig, GOOD, END_EXITED); /* each agent gets a repeat */
+    assert_int_equal(replaced->state, TRIAL_FAILED);
+    bool is_second = oldest(&rig, GOOD)->trial->number == run_number(0, 2);
+    struct attempt_key repeat = { 1, run_number(0, is_second ? 3 : 2), 1 };
+    rig_ended(&rig, BAD, repeat, 1, END_FAILED);
+    end(&rig, GOOD, END_EXITED);
+    assert_int_equal(oldest(&rig, GOOD)->trial->number, repeat.trial);
+    assert_int_equal(replaced->state, TRIAL_FAILED);
+    rig_fini(&rig);
+}
+
+static void test_a_faulty_node_idles_while_others_are_excluded(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    const uint64_t other = 3;
+    quarantine(&rig);
+    rig_hello(&rig, other, "other", 1, 1); /* or the exclusion would pause the sweep */
+    struct report report = { .key = attempt_key_of(oldest(&rig, GOOD)),
+                             .first_seq = 1,
+                             .has_ended = true,
+                             .ended = { .end = END_FAILED,
+                                        .log_actions = LOG_EXCLUDE_AGENT } };
+    rig_step(&rig,
+             (struct event){ .kind = EV_REPORT, .peer = GOOD, .as.report = report });
+    rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = other });
+    pass(&rig, RIG_LEASE_MS);
+    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
+    assert_true(is_idle(&rig, BAD));
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -374,6 +419,8 @@ int main(void)
         cmocka_unit_test(test_a_new_process_is_in_use_at_once),
         cmocka_unit_test(test_a_restart_keeps_it),
         cmocka_unit_test(test_it_works_when_nobody_else_can),
+        TEST(test_a_repeat_moves_past_a_trial_beyond_the_budget),
+        TEST(test_a_faulty_node_idles_while_others_are_excluded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
