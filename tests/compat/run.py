@@ -12,13 +12,15 @@ import traceback
 from pathlib import Path
 
 import commands
+import matrices
 import mixed
 import trial_inputs
 from compare import apply_corrections
 from harness import Workspace
 
 SUBJECTS = [commands.writes, commands.reads, mixed.cluster, trial_inputs.values, mixed.http,
-            trial_inputs.examples, commands.options, mixed.python, mixed.takeover, mixed.detached]
+            trial_inputs.examples, commands.options, mixed.python, mixed.takeover, mixed.detached,
+            matrices.matrix]
 
 
 def load_corrections(commit, names):
