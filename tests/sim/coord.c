@@ -24,6 +24,7 @@
 #include "tests/sim/frames.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/lab.h"
+#include "tests/sim/matrix.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/posted.h"
@@ -87,6 +88,7 @@ struct coord *coord_create(struct sim *sim)
     enum err_code code = storage_create(sim->plan.store, sim_stream(sim, "home", 0),
                                         &coord->storage, &err);
     SIM_CHECK(sim, code == ERR_OK, "home: %s", err.msg);
+    sim_matrix_start(sim, coord->storage);
     coord->shadow = make_engine(sim, coord);
     return coord;
 }
@@ -281,6 +283,8 @@ static void reply(struct sim *sim, const struct fx_reply *fx)
         posted_reply(sim, fx->token, fx->code);
     } else if ((fx->token & COMMAND_BIT) != 0) {
         commands_reply(sim, fx);
+    } else if (fx->token == MATRIX_TOKEN) {
+        sim_matrix_reply(sim, fx->code, fx->text);
     } else {
         workload_reply(sim, fx->token, fx->code, fx->text);
     }

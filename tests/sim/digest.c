@@ -272,6 +272,10 @@ compare_sweeps(struct compare *compare, const struct sweep *a, const struct swee
     expect(compare, "state", a->state, b->state);
     expect(compare, "paused by user", a->paused_by_user, b->paused_by_user);
     expect(compare, "drain", a->drain, b->drain);
+    expect(compare, "name", 0, strcmp(a->spec->name, b->spec->name));
+    expect(compare, "labels", 0, strcmp(text_or(a->cell, ""), text_or(b->cell, "")));
+    expect(compare, "removed", a->is_removed, b->is_removed);
+    expect(compare, "superseded", a->is_superseded, b->is_superseded);
     expect(compare, "revisions", (int64_t)a->revisions.len, (int64_t)b->revisions.len);
     expect(compare, "queued outside", a->queue_outside, b->queue_outside);
     expect(compare, "trials in all", (int64_t)a->trials_total,

@@ -77,6 +77,11 @@ void disk_points(const struct disk *disk,
     }
 }
 
+uint64_t disk_take_run_key(struct disk *disk)
+{
+    return disk->next_run_key++;
+}
+
 uint64_t disk_next_run_key(const struct disk *disk)
 {
     return disk->next_run_key;

@@ -37,5 +37,7 @@ void disk_points(const struct disk *disk,
 
 /* The least run key not in use. */
 uint64_t disk_next_run_key(const struct disk *disk);
+/* For a run that has no record. */
+uint64_t disk_take_run_key(struct disk *disk);
 
 #endif

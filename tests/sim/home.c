@@ -200,6 +200,30 @@ enum err_code home_audit(struct home *home,
     return code;
 }
 
+enum err_code home_create_run(struct home *home, struct track_op *op, struct err *err)
+{
+    const struct store_batch batch = { .ops = &op, .ops_len = 1 };
+    enum err_code code = home_open(home, err);
+    code = code == ERR_OK ? store_write(home->store, &batch, err) : code;
+    home_close(home);
+    return code;
+}
+
+enum err_code home_query(struct home *home,
+                         const char *verb,
+                         const json_t *args,
+                         json_t **out,
+                         struct err *err)
+{
+    struct store_reader *reader = NULL;
+    vfs_pause(home->vfs, true);
+    enum err_code code = store_reader_open(home->path, &reader, err);
+    code = code == ERR_OK ? store_query(reader, verb, args, out, err) : code;
+    store_reader_close(reader);
+    vfs_pause(home->vfs, false);
+    return code;
+}
+
 enum err_code home_die(struct home *home,
                        struct record *const *records,
                        size_t len,

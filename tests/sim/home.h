@@ -65,4 +65,14 @@ void home_mend(struct home *home);
 /* A fault was met since the last call of home_open, home_apply or home_mend began. */
 bool home_was_hit(const struct home *home);
 
+/* While the store is closed. */
+enum err_code
+home_create_run(struct home *home, struct track_op *op, struct err *err) MUST_USE;
+/* As store_query, without faults. */
+enum err_code home_query(struct home *home,
+                         const char *verb,
+                         const json_t *args,
+                         json_t **out,
+                         struct err *err) MUST_USE;
+
 #endif

@@ -405,3 +405,11 @@ mutant(adopter_keeps_sweep coordinator/engine/schedule/holds.c
 mutant(confirm_not_reserved coordinator/engine/commands/engine_confirm.c
   [==[steer->reserve &&]==]
   [==[false &&]==] --commands)
+
+mutant(cell_keeps_labels coordinator/engine/cells.c
+  [==[cell_is_current(cell) && strcmp(cell->cell, values) == 0]==]
+  [==[cell_is_current(cell)]==] --matrix)
+
+mutant(replaced_cell_runs_again core/spec/cell_match.c
+  [==[if (stored != NULL && stored->same == NULL)]==]
+  [==[if (stored != NULL && stored->same == NULL && stored->is_current)]==] --matrix)

@@ -101,6 +101,7 @@ struct o_sweep {
     uint32_t counts[TRIAL_STATE_NR];
     uint64_t resumed_at;    /* number of the committed record */
     uint32_t revalued;      /* times that a finished trial has got another value */
+    bool is_cell;           /* its name may change or recur; see matrix.c */
     bool is_confirmed;      /* its ranking follows the repeats of `winnow confirm` */
     bool must_pause;        /* a trial failed because it could not be prepared */
     bool must_fail;         /* a rule of `on_log` said so */

@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "core/matrix_tags.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 #include "tests/sim/keys.h"
@@ -47,10 +48,13 @@ static void on_created(struct sim *sim, const struct record *record)
               "sweeps: key %u after %zu sweeps", record->key.sweep,
               sim->oracle->sweeps.len);
     take_file(sim, sweep, created->text);
+    for (size_t i = 0; i < created->tags_len; i++) {
+        sweep->is_cell |= strcmp(created->tags[i].name, TAG_CELL) == 0;
+    }
     for (size_t i = 0; i < sim->oracle->sweeps.len; i++) {
         const struct o_sweep *other = sim->oracle->sweeps.ptr[i];
         SIM_CHECK(sim,
-                  strcmp(other->spec->name, sweep->spec->name) != 0
+                  sweep->is_cell || strcmp(other->spec->name, sweep->spec->name) != 0
                       || other->state == SWEEP_STOPPED || other->state == SWEEP_FAILED,
                   "sweeps: '%s' was made twice", sweep->spec->name);
         SIM_CHECK(sim, strcmp(other->run_id.hex, created->run_id.hex) != 0,
@@ -81,7 +85,7 @@ static void on_edited(struct sim *sim, const struct record *record)
     take_file(sim, sweep, edited->text);
     vec_reset(&sweep->excluded);
     SIM_CHECK(sim,
-              strcmp(was->name, sweep->spec->name) == 0
+              (sweep->is_cell || strcmp(was->name, sweep->spec->name) == 0)
                   && was->objective.goal == sweep->spec->objective.goal,
               "revisions: sweep %u became another", record->key.sweep);
     if (strcmp(was->sampler->name, "grid") == 0 && sweep->trials.len > 0) {

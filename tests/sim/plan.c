@@ -123,6 +123,10 @@ void plan_make(struct sim *sim, uint64_t faults_mask)
     bool bad = plan_has(plan, FAULT_BAD_AGENT) && plan->agents_len > 1;
     plan->agents[plan->agents_len - 1].is_broken = bad;
     lab_plan(sim);
+    own = sim_stream(sim, "matrix", 0);
+    bool drawn = rng_chance(&own, 0.15) && (faults_mask & PLAN_NO_MATRIX) == 0;
+    plan->matrix = !plan->handed_on && !plan->commands && !plan->always_fails
+                   && (drawn || (faults_mask & PLAN_MATRIX) != 0);
 }
 
 bool plan_thins_points(const struct plan *plan)

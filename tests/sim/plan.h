@@ -59,6 +59,9 @@ enum fault {
 #define PLAN_JOBS (UINT32_C(1) << 29)
 /* Sweeps are held by commands in every run, not only in some. */
 #define PLAN_COMMANDS (UINT64_C(1) << 32)
+/* A user edits a matrix in every run that allows one, or else in none. */
+#define PLAN_MATRIX    (UINT64_C(1) << 33)
+#define PLAN_NO_MATRIX (UINT64_C(1) << 34)
 static_assert(FAULT_NR <= 29, "faults and plans share the bits of a mask");
 
 struct plan_agent {
@@ -85,6 +88,7 @@ struct plan {
     uint32_t job_slots; /* … of so many slots */
     bool commands;  /* all agents but the first belong to commands (commands.h) … */
     bool on_demand; /* … which also start the coordinator */
+    bool matrix;    /* a user also edits and runs a matrix (matrix.h) */
     bool store;     /* the coordinator has a real SQLite store (home.h) */
     bool wire;      /* messages cross the network as bytes (frames.h) */
     uint32_t user_slots; /* of the coordinator; 0: any number */

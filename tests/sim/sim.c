@@ -171,6 +171,7 @@ static void sim_fini(struct sim *sim)
     frames_destroy(sim->frames);
     sim_site_destroy(sim->site);
     mem_free(sim->commands);
+    mem_free(sim->matrix);
     workload_destroy(sim->workload);
     vec_fini(&sim->posted);
     oracle_destroy(sim->oracle);

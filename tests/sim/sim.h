@@ -37,6 +37,7 @@ struct oracle;
 struct preps;
 struct proc;
 struct sim;
+struct sim_matrix;
 struct sim_site;
 struct workload;
 
@@ -107,6 +108,7 @@ struct sim {
     struct sim_site *site;     /* NULL: there are no jobs */
     struct bundles *bundles;   /* NULL: there is no shared directory */
     struct commands *commands; /* NULL: the coordinator holds all sweeps */
+    struct sim_matrix *matrix; /* NULL: there is none */
     struct workload *workload;
     VEC(struct sim_posted) posted;
     struct oracle *oracle;

@@ -176,6 +176,22 @@ enum err_code storage_audit(struct storage *storage,
     return home_audit(storage->home, findings, points_out, err);
 }
 
+enum err_code
+storage_create_run(struct storage *storage, struct track_op *op, struct err *err)
+{
+    op->run_key = disk_take_run_key(storage->disk);
+    return storage->home != NULL ? home_create_run(storage->home, op, err) : ERR_OK;
+}
+
+enum err_code storage_query(struct storage *storage,
+                            const char *verb,
+                            const json_t *args,
+                            json_t **out,
+                            struct err *err)
+{
+    return home_query(storage->home, verb, args, out, err);
+}
+
 /* ---- faults ---- */
 
 enum err_code

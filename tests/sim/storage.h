@@ -12,6 +12,7 @@
 #include "base/rng.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/engine.h"
+#include "store/store.h"
 #include "tests/sim/disk.h"
 
 struct storage;
@@ -71,6 +72,17 @@ uint64_t storage_next_run_key(const struct storage *storage);
 enum err_code storage_audit(struct storage *storage,
                             struct strbuf *findings,
                             uint64_t *points_out,
+                            struct err *err) MUST_USE;
+
+/* Before the first storage_open. */
+enum err_code storage_create_run(struct storage *storage,
+                                 struct track_op *op,
+                                 struct err *err) MUST_USE;
+/* With a real store: as store_query. */
+enum err_code storage_query(struct storage *storage,
+                            const char *verb,
+                            const json_t *args,
+                            json_t **out,
                             struct err *err) MUST_USE;
 
 /* No space until then, or until storage_mend. */

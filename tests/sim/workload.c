@@ -12,6 +12,7 @@
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/explain/explain.h"
 #include "tests/sim/coord.h"
+#include "tests/sim/matrix.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/site.h"
 
@@ -539,6 +540,19 @@ static bool needs_agents(struct sim *sim, const struct sweep_summary *summary)
            && (stands || summary->counts[TRIAL_FAILED] > FAILED_MANY);
 }
 
+void workload_resume(struct sim *sim,
+                     const struct sweep_summary *sweep,
+                     uint32_t *resumes)
+{
+    if (sweep->state == SWEEP_PAUSED && *resumes < RESUMES_MAX) {
+        (*resumes)++;
+        coord_steer(sim, STEER_RESUME, sweep->run_id.hex, false);
+    } else if (needs_agents(sim, sweep)) {
+        coord_steer(sim, STEER_PAUSE, sweep->run_id.hex, false);
+        coord_steer(sim, STEER_RESUME, sweep->run_id.hex, false);
+    }
+}
+
 static void on_calm_look(struct sim *sim, uint64_t a, uint64_t b)
 {
     for (size_t node = 0; node < sim->nodes.len; node++) {
@@ -549,15 +563,11 @@ static void on_calm_look(struct sim *sim, uint64_t a, uint64_t b)
     for (size_t i = 0; i < sim->workload->len; i++) {
         struct sweep_file *file = &sim->workload->files[i];
         struct sweep_summary summary;
-        if (workload_find(sim, i, &summary) && summary.state == SWEEP_PAUSED
-            && file->resumes < RESUMES_MAX) {
-            file->resumes++;
-            coord_steer(sim, STEER_RESUME, file->name, false);
-        } else if (workload_find(sim, i, &summary) && needs_agents(sim, &summary)) {
-            coord_steer(sim, STEER_PAUSE, file->name, false);
-            coord_steer(sim, STEER_RESUME, file->name, false);
+        if (workload_find(sim, i, &summary)) {
+            workload_resume(sim, &summary, &file->resumes);
         }
     }
+    sim_matrix_resume(sim);
     sim_in_ms(sim, CALM_LOOK_MS, on_calm_look, a, b);
 }
 
@@ -579,7 +589,7 @@ bool workload_at_rest(struct sim *sim)
             return false;
         }
     }
-    return true;
+    return sim_matrix_at_rest(sim);
 }
 
 /* As `winnow explain` would. */

@@ -32,6 +32,10 @@ void workload_steer(struct sim *sim, struct rng *rng);
 
 /* Faults have ceased: whatever is paused is resumed, some times. */
 void workload_calm(struct sim *sim);
+/* Does that for one sweep, and counts it in *resumes. */
+void workload_resume(struct sim *sim,
+                     const struct sweep_summary *sweep,
+                     uint32_t *resumes);
 /* Every sweep was submitted and has come to rest. */
 bool workload_at_rest(struct sim *sim);
 /* Says on stderr where every sweep stands. */

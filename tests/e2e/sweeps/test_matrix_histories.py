@@ -103,9 +103,12 @@ class Paper:
 
     def check_table(self):
         rows, cells = self.lab.json("table", "paper"), self.cells()
-        equal([(params["method"], params["dataset"], int(params.get("size", 8)))
-               for params in (row["params"] for row in rows)], list(cells), "cells")
-        for row, cell in zip(rows, cells.values()):
+        shown = [(params["method"], params["dataset"], int(params.get("size", 8)))
+                 for params in (row["params"] for row in rows)]
+        equal(sorted(shown), sorted(cells), "cells")
+        for got, wanted in zip(zip(*shown), zip(*cells)):
+            equal(list(dict.fromkeys(got)), list(dict.fromkeys(wanted)), "order")
+        for row, cell in zip(rows, map(cells.get, shown)):
             score, expected = row["metrics"]["test_acc"], self.expected_score(cell)
             equal(score["runs"], len(self.seeds), f"seeds of {cell}")
             assert math.isclose(score["mean"], expected), f"{cell}: {row}, expected {expected}"
