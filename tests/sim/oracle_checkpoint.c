@@ -106,3 +106,23 @@ void oracle_check_history(struct sim *sim,
               named(attempt));
     oracle_trial(sim, attempt->key)->from_scratch |= ended->from_scratch;
 }
+
+bool oracle_shares_steps(struct sim *sim, struct attempt_key key, unsigned name)
+{
+    for (; key.attempt > 0; key.attempt--) {
+        const struct o_attempt *attempt = oracle_attempt(sim->oracle, key);
+        int64_t previous = -1;
+        for (size_t i = 0; i < attempt->entries.len; i++) {
+            const struct entry *entry = &attempt->entries.ptr[i];
+            if (entry->kind != ENTRY_POINT || entry->name != name
+                || !entry->committed) {
+                continue;
+            }
+            if (entry->step == previous) {
+                return true;
+            }
+            previous = entry->step;
+        }
+    }
+    return false;
+}

@@ -245,4 +245,8 @@ void oracle_check_not_stranded(struct sim *sim, const struct o_attempt *attempt)
 /* Assigned, not ended, not suspect, and nobody came after it. */
 bool oracle_is_current(struct sim *sim, const struct o_attempt *attempt);
 
+/* Whether this attempt or an earlier one has two points of the metric in a row at one
+ * step, as when a posted point is duplicated. */
+bool oracle_shares_steps(struct sim *sim, struct attempt_key key, unsigned name);
+
 #endif

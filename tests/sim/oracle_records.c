@@ -404,7 +404,8 @@ struct read {
     enum objective_read read;
     bool any;
     double value;
-    int64_t limit; /* first step of the attempts that were looked at */
+    int64_t limit;    /* first step of the attempts that were looked at */
+    bool keeps_limit; /* earlier points at that step still count */
 };
 
 static void read_value(struct read *read, double value)
@@ -430,7 +431,8 @@ read_attempt(struct read *read, const struct o_attempt *attempt, unsigned name)
             continue;
         }
         first = entry->step < first ? entry->step : first;
-        if (entry->step >= read->limit) {
+        if (entry->step > read->limit
+            || (entry->step == read->limit && !read->keeps_limit)) {
             continue;
         }
         if (read->read != READ_LAST) {
@@ -456,6 +458,7 @@ static bool objective_of(struct sim *sim,
     if (read.read == READ_BEST) {
         read.read = objective->goal == GOAL_MAX ? READ_MAX : READ_MIN;
     }
+    read.keeps_limit = oracle_shares_steps(sim, key, name);
     read_attempt(&read, attempt, name);
     for (bool more = attempt->resumed; more && --key.attempt > 0;) {
         const struct o_attempt *older = oracle_attempt(sim->oracle, key);
