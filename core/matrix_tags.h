@@ -19,6 +19,9 @@
 /* Of the parent: a JSON object with an array of labels for each key, in the file's
  * order. Without it, cells are in the order in which their labels first appeared. */
 #define TAG_MATRIX_ORDER "winnow.matrix.order"
+/* Of the parent: the keys in which cells that were not selected differ from the file as
+ * it was last run, separated by ", ". Missing or empty if there are none. */
+#define TAG_MATRIX_MIXED "winnow.matrix.mixed"
 /* Of a cell: a JSON object of its values as strings, with sorted keys. */
 #define TAG_CELL        "winnow.cell"
 #define CELL_UNLABELLED "{}"
