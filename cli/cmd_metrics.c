@@ -96,14 +96,14 @@ static enum err_code
 find_runs(struct look *look, const char *ref, json_t **runs_out, struct err *err)
 {
     AUTO_JSON json_t *own = NULL;
-    if (look_ask(look, "metrics", "run", ref, &own, NULL) == ERR_OK
+    AUTO_JSON json_t *sweeps = sweep_list(look, ref);
+    bool has_cells = json_str(json_array_get(sweeps, 0), "name") != NULL;
+    if (has_cells && look_ask(look, "metrics", "run", ref, &own, NULL) == ERR_OK
         && json_array_size(own) > 0) {
         *runs_out = json_pack("[o]", json_object_with("id", ref));
         return ERR_OK;
     }
-    AUTO_JSON json_t *sweeps = sweep_list(look, ref);
     AUTO_FREE char *best = mem_printf("%s/best", ref);
-    bool has_cells = json_str(json_array_get(sweeps, 0), "name") != NULL;
     return sweep_list_runs(look, has_cells ? best : ref, output_say, runs_out, err);
 }
 

@@ -15,6 +15,7 @@
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
+#include "client/connection/sweep_list.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
@@ -91,6 +92,18 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         || look_ask(look, "show", "ref", ref, &repro->trial, err) != ERR_OK) {
         return err->code;
     }
+    const json_t *first = trial_first_run(repro->trial);
+    if (first != NULL && trial_seed_is_removed(repro->trial)) {
+        AUTO_JSON json_t *removed = repro->trial;
+        repro->trial = NULL;
+        output_say("the first seed of %s was removed; using a current one",
+                   json_text(removed, "name"));
+        if (look_ask(look, "show", "ref", json_text(first, "run_id"), &repro->trial,
+                     err)
+            != ERR_OK) {
+            return err->code;
+        }
+    }
     repro->held = !where_needs_workers(&repro->where, NULL);
     const char *sweep = json_text(repro->trial, "sweep_id");
     if (json_object_get(repro->trial, "attempts_list") == NULL) {
@@ -152,6 +165,7 @@ static enum err_code
 make_text(const struct reproduction *repro, char **text_out, struct err *err)
 {
     AUTO_FREE char *point = point_of(repro->trial);
+    AUTO_SWEEP_SPEC struct sweep_spec *newest = spec_of(repro->sweep);
     struct spec_reproduce of = {
         .text = json_text(repro->revision, "text"),
         .name = json_text(repro->sweep, "name"),
@@ -159,6 +173,7 @@ make_text(const struct reproduction *repro, char **text_out, struct err *err)
         .run_id = json_text(repro->trial, "run_id"),
         .seed = json_str(json_object_get(repro->trial, "tags"), TAG_SEED),
         .point = point,
+        .newest = newest,
     };
     return spec_reproduce_text(&of, text_out, err);
 }

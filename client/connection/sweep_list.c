@@ -2,6 +2,8 @@
 /* sweep_list.c – lets commands treat a sweep and the cells of a matrix alike. */
 #include "client/connection/sweep_list.h"
 
+#include <math.h>
+
 #include "base/base.h"
 #include "base/json_reader.h"
 
@@ -14,6 +16,53 @@ json_t *sweep_list(struct look *look, const char *ref)
                                       : json_pack("[o]", json_object_with("id", ref));
 }
 
+bool trial_seed_is_removed(const json_t *trial)
+{
+    return json_flag(json_array_get(json_object_get(trial, "runs_list"), 0), "removed");
+}
+
+const json_t *trial_first_run(const json_t *trial)
+{
+    const json_t *runs = json_object_get(trial, "runs_list");
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        const json_t *run = json_array_get(runs, i);
+        double value = (double)NAN;
+        IGNORE_ERR(json_f64_value(json_object_get(run, "value"), &value),
+                   "it has none");
+        bool has_value =
+            strcmp(json_text(run, "state"), "finished") == 0 && !isnan(value);
+        if (!json_flag(run, "removed") && (i == 0 || has_value)) {
+            return run;
+        }
+    }
+    return NULL;
+}
+
+/* Repeats do not keep the files of `keep_files`, so only a new run gives those. */
+static void warn_of_removed_seeds(struct look *look, const json_t *items, warn_fn *warn)
+{
+    bool has_warned = false;
+    for (size_t i = 0; i < json_array_size(items); i++) {
+        AUTO_JSON json_t *trial = NULL;
+        const char *id = json_text(json_array_get(items, i), "id");
+        if (look_ask(look, "show", "ref", id, &trial, NULL) != ERR_OK
+            || !trial_seed_is_removed(trial)) {
+            continue;
+        }
+        if (!has_warned) {
+            warn("a trial's own files, log and curves here are of a seed that was "
+                 "removed from the sweep file");
+            has_warned = true;
+        }
+        const char *run = json_str(trial_first_run(trial), "run_id");
+        if (run != NULL) {
+            warn("for a current seed of %s: `winnow logs %.8s`, `winnow metrics %.8s`, "
+                 "or to make its files `winnow reproduce %.8s`",
+                 json_text(trial, "name"), run, run, run);
+        }
+    }
+}
+
 enum err_code sweep_list_runs(
     struct look *look, const char *ref, warn_fn *warn, json_t **out, struct err *err)
 {
@@ -24,6 +73,7 @@ enum err_code sweep_list_runs(
     AUTO_JSON json_t *cells = head != NULL ? sweep_list(look, head) : NULL;
     if (json_str(json_array_get(cells, 0), "name") == NULL) {
         *out = sweep_list(look, ref);
+        warn_of_removed_seeds(look, *out, warn);
         return ERR_OK;
     }
     *out = json_array();
@@ -39,6 +89,7 @@ enum err_code sweep_list_runs(
             warn("%s", missing.msg);
         }
     }
+    warn_of_removed_seeds(look, *out, warn);
     return json_array_size(*out) > 0
                ? ERR_OK
                : err_set(err, ERR_NOTFOUND, "no cell of '%s' has a best trial", head);

@@ -56,6 +56,27 @@ static bool keeps_files(const char *text)
     return key != NULL && !str_eq_nocase_c(str_from(key->text), "false");
 }
 
+/* As YAML; NULL: those of `text`. A trial's own run, and the run with the first of the
+ * current seeds, stand for the whole trial. */
+static char *seeds_to_run(const struct spec_reproduce *of, uint32_t seed)
+{
+    size_t len = of->newest != NULL ? of->newest->seeds_len : 0;
+    bool is_trial =
+        run_of_number(of->number).run == 1 || (len > 0 && of->newest->seeds[0] == seed);
+    if (is_trial && len == 0 && of->seed == NULL) {
+        return NULL;
+    }
+    AUTO_STRBUF struct strbuf list = STRBUF_INIT(YAML_BYTES_MAX);
+    strbuf_addf(&list, "[%" PRIu32, seed);
+    for (size_t i = 0; is_trial && i < len; i++) {
+        if (of->newest->seeds[i] != seed) {
+            strbuf_addf(&list, ", %" PRIu32, of->newest->seeds[i]);
+        }
+    }
+    strbuf_addc(&list, ']');
+    return strbuf_take(&list);
+}
+
 enum err_code
 spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err)
 {
@@ -83,9 +104,8 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     for (size_t i = 0; i < ARRAY_LEN(changes) && code == ERR_OK; i++) {
         code = spec_text_replace(&text, changes[i].key, changes[i].value, err);
     }
-    if (code == ERR_OK && listed
-        && (run_of_number(of->number).run > 1 || of->seed != NULL)) {
-        AUTO_FREE char *seeds = mem_printf("[%" PRIu32 "]", seed);
+    AUTO_FREE char *seeds = listed ? seeds_to_run(of, seed) : NULL;
+    if (code == ERR_OK && seeds != NULL) {
         code = spec_text_replace(&text, "repeats.seeds", seeds, err);
     }
     if (code == ERR_OK) {

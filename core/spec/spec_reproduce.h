@@ -5,13 +5,16 @@
 
 #include "base/base.h"
 
+struct sweep_spec;
+
 struct spec_reproduce {
-    const char *text;   /* the file that the trial ran with */
-    const char *name;   /* of its sweep */
-    uint32_t number;    /* core/repeat.h: also of a further run */
-    const char *run_id; /* of the trial */
-    const char *seed;   /* its TAG_SEED; NULL: it has none */
-    const char *point;  /* its parameters as one mapping of YAML */
+    const char *text;                /* the file that the trial ran with */
+    const char *name;                /* of its sweep */
+    uint32_t number;                 /* core/repeat.h: also of a further run */
+    const char *run_id;              /* of the trial */
+    const char *seed;                /* its TAG_SEED; NULL: it has none */
+    const char *point;               /* its parameters as one mapping of YAML */
+    const struct sweep_spec *newest; /* file of its sweep; may be NULL */
 };
 
 /* The same file with only that point and its seed: no sampler, pruner or notifications,
@@ -20,7 +23,6 @@ enum err_code spec_reproduce_text(const struct spec_reproduce *of,
                                   char **text_out,
                                   struct err *err) MUST_USE;
 
-struct sweep_spec;
 /* The run number behind {trial} and WINNOW_TRIAL. A reproduction is trial 0 of its own
  * sweep, but its program must see the number of the original. */
 uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number);

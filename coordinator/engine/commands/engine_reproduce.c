@@ -79,6 +79,7 @@ void engine_on_reproduce(struct engine *engine,
         run_seed_has_moved(trial, file) ? mem_printf("%u", trial->seed) : NULL;
     struct spec_reproduce again = { .text = original,
                                     .seed = seed,
+                                    .newest = sweep->spec,
                                     .name = sweep->spec->name,
                                     .number = trial->number,
                                     .run_id = run.hex,
