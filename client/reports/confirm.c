@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/json_reader.h"
+#include "client/connection/sweep_list.h"
 #include "client/points/points.h"
 #include "core/spec/results.h"
 
@@ -15,13 +16,14 @@
 static bool read_finalist(struct finalist *finalist)
 {
     const json_t *list = json_object_get(finalist->trial, "runs_list");
+    const json_t *first = trial_first_run(finalist->trial);
     size_t len = 0;
     bool open = false;
     finalist->lost = 0;
     finalist->first = json_num(finalist->trial, "value");
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *run = json_array_get(list, i);
-        if (i > 0 && json_flag(run, "removed")) {
+        if (json_flag(run, "removed")) {
             continue;
         }
         const char *state = json_text(run, "state");
@@ -30,7 +32,7 @@ static bool read_finalist(struct finalist *finalist)
         IGNORE_ERR(json_f64_value(json_object_get(run, "value"), &value),
                    "then it has none");
         open = open || strcmp(state, "queued") == 0 || strcmp(state, "running") == 0;
-        if (i == 0) {
+        if (run == first) {
             finalist->first = value;
         } else if (finished && isfinite(value) && len < RUNS_MAX) {
             finalist->values[len++] = value;
@@ -98,7 +100,7 @@ static enum err_code read_misses(struct look *look,
         const json_t *run = json_array_get(list, i);
         AUTO_JSON json_t *shown = NULL;
         if (strcmp(json_text(run, "state"), "finished") != 0
-            || json_flag(run, "removed")) {
+            || json_flag(run, "removed") || run == trial_first_run(finalist->trial)) {
             continue;
         }
         enum err_code code =

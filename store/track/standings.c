@@ -35,11 +35,15 @@ confirmed_list confirmed_read(struct db *db, uint64_t sweep_run)
     bind_i64(row, usual_runs);
     for (bool more = stmt_next(row); more;) {
         struct confirmed one = { .trial = col_u32(row, 0) };
-        uint32_t own_runs = col_u32(row, 2);
+        bool has_first = col_u32(row, 2) != 0;
         for (; more && col_u32(row, 0) == one.trial; more = stmt_next(row)) {
-            confirmed_add(&one, sign * col_f64(row, 1));
+            if (!has_first && !col_is_null(row, 1)) {
+                has_first = true; /* in place of the trial's own, removed seed */
+            } else {
+                confirmed_add(&one, sign * col_f64(row, 1));
+            }
         }
-        if (own_runs + one.len + one.failed > usual_runs) {
+        if (has_first + one.len + one.failed > usual_runs) {
             vec_push(&all, one);
         }
     }

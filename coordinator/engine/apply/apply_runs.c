@@ -80,24 +80,28 @@ bool trial_is_confirmed(const struct trial *trial)
     return trial->runs != NULL && trial->runs->confirmed;
 }
 
-/* False if the trial is not confirmed. */
+/* False if the trial is not confirmed. If its own seed was removed, its first run is
+ * the first repeat that counts and has a value. */
 static bool read_confirmed(const struct trial *trial, struct confirmed *out)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
     *out = (struct confirmed){ .trial = trial->number };
+    bool has_first = run_counts(trial, spec);
     for (size_t i = 0; i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
         if (!run_counts(run, spec)) {
             continue;
         }
-        if (run->state == TRIAL_FINISHED) {
+        if (!has_first && run->state == TRIAL_FINISHED && !isnan(run->value)) {
+            has_first = true;
+        } else if (run->state == TRIAL_FINISHED) {
             confirmed_add(out, objective_loss(&spec->objective, run->value));
         } else if (run->state == TRIAL_FAILED) {
             confirmed_add(out, (double)NAN);
         }
     }
     return trial->state == TRIAL_FINISHED && !trial->excluded
-           && out->len + out->failed + run_counts(trial, spec) > spec->repeats.most;
+           && out->len + out->failed + has_first > spec->repeats.most;
 }
 
 void sweep_rank_confirmed(struct sweep *sweep)

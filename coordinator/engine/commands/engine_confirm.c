@@ -12,12 +12,12 @@
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
 
-/* The number of repeats that have finished or may still finish. */
-static uint32_t further_runs(const struct trial *trial)
+/* The number of runs that count, and have finished or may still finish. */
+static uint32_t usable_runs(const struct trial *trial)
 {
     uint32_t runs = 0;
-    for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
-        const struct trial *run = trial->runs->more.ptr[i];
+    for (uint32_t i = 0; i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
         runs += run->state != TRIAL_FAILED && run->state != TRIAL_CANCELLED
                 && run_counts(run, trial->sweep->spec);
     }
@@ -124,8 +124,9 @@ void engine_on_confirm(struct engine *engine,
         return;
     }
     for (size_t i = 0; i < len; i++) {
-        uint32_t has = further_runs(best[i]);
-        uint32_t lacks = steer->confirm.runs > has ? steer->confirm.runs - has : 0;
+        uint32_t has = usable_runs(best[i]);
+        uint32_t wanted = 1 + steer->confirm.runs;
+        uint32_t lacks = wanted > has ? wanted - has : 0;
         if (lacks > 0 && sweep_state_is_final(sweep->state)) {
             engine_reopen_sweep(engine, sweep, steer->cause, effects);
         }

@@ -161,11 +161,11 @@ static bool covers_children(enum run_outcome outcome)
 }
 
 /* A trial is repeated only after its first run has finished, whatever becomes of it. */
-static void judge_repeat(struct result_run *run, bool is_extra)
+static void judge_repeat(struct result_run *run, bool is_first, bool is_extra)
 {
     struct result_run *trial = run->parent;
     trial->outcome = covers_children(trial->outcome) ? trial->outcome : OUTCOME_RESULT;
-    run->is_confirmed = trial->is_confirmed;
+    run->is_confirmed = trial->is_confirmed && !is_first;
     run->is_extra = is_extra;
     run->rank = trial->rank;
 }
@@ -173,7 +173,8 @@ static void judge_repeat(struct result_run *run, bool is_extra)
 static void read_trials(const struct result_set *set)
 {
     CLEANUP(map_u64_fini) struct map_u64 sweeps = { 0 };
-    uint32_t counted = 0; /* runs of one trial so far; its repeats are adjacent */
+    uint32_t counted = 0;   /* runs of one trial so far; its repeats are adjacent */
+    bool has_first = false; /* one of them is its first run, as in confirmed_read */
     for (size_t i = 0; i < set->sweeps.len; i++) {
         judge_trials(set, &set->sweeps.ptr[i]);
         map_u64_set(&sweeps, set->sweeps.ptr[i].run->key, &set->sweeps.ptr[i]);
@@ -187,7 +188,11 @@ static void read_trials(const struct result_set *set)
                 : NULL;
         if (sweep != NULL && run != trial) {
             counted = (run->repeat == 2 ? trial->counts : counted) + run->counts;
-            judge_repeat(run, counted > sweep->usual_runs);
+            has_first = run->repeat == 2 ? trial->counts : has_first;
+            bool is_first = !has_first && run->counts && run->outcome == OUTCOME_RESULT
+                            && !isnan(run->value);
+            has_first |= is_first;
+            judge_repeat(run, is_first, counted > sweep->usual_runs);
         }
         if (sweep != NULL && set->uses_own_objectives && is_as_in_file(set, sweep)) {
             run->objective = &sweep->objective;
