@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/json_reader.h"
 #include "cli/io/output.h"
+#include "client/connection/sweep_list.h"
 #include "client/reports/replay.h"
 #include "store/store.h"
 
@@ -40,9 +41,10 @@ static enum err_code print_log(struct store_reader *reader,
 /* ---- the check ------------------------------------------------------------------- */
 
 static const struct output_column difference_columns[] = {
-    { "what", "what", OUTPUT_TEXT },       { "trial", "trial", OUTPUT_TEXT },
-    { "attempt", "attempt", OUTPUT_TEXT }, { "parameter", "parameter", OUTPUT_TEXT },
-    { "stored", "stored", OUTPUT_TEXT },   { "derived", "derived", OUTPUT_TEXT },
+    { "cell", "cell", OUTPUT_TEXT },           { "what", "what", OUTPUT_TEXT },
+    { "trial", "trial", OUTPUT_TEXT },         { "attempt", "attempt", OUTPUT_TEXT },
+    { "parameter", "parameter", OUTPUT_TEXT }, { "stored", "stored", OUTPUT_TEXT },
+    { "derived", "derived", OUTPUT_TEXT },
 };
 
 static void add_text(const json_t *row, const char *name, struct strbuf *out)
@@ -90,69 +92,77 @@ static void print_table(const struct replay_summary *summary,
     }
 }
 
-static void print_json(const struct replay_summary *summary,
-                       const char *run_id,
-                       json_t *rows,
-                       struct strbuf *out)
+static json_t *
+summary_json(const struct replay_summary *summary, const json_t *sweep, json_t *rows)
 {
-    AUTO_JSON json_t *answer = json_object_with("id", run_id);
+    json_t *answer = json_object_with("id", json_text(sweep, "id"));
+    json_put_optional(answer, "cell", json_str(sweep, "name"));
     json_put_i64(answer, "derived", (int64_t)summary->derived);
     json_put_i64(answer, "stops", (int64_t)summary->stops);
     json_put_i64(answer, "differences", (int64_t)summary->differences);
     json_put(answer, "details", json_incref(rows));
-    json_emit(answer, out, true);
-    strbuf_addc(out, '\n');
+    return answer;
 }
 
-/* Checks and prints; *differences_out says how many were found. */
+/* Checks and prints; adds the number of differences to *differences_out. */
 static enum err_code print_check(struct store_reader *reader,
-                                 const char *run_id,
+                                 const json_t *sweeps,
                                  enum output_format format,
                                  struct strbuf *out,
                                  uint64_t *differences_out,
                                  struct err *err)
 {
-    AUTO_JSON json_t *rows = json_array();
-    struct replay_summary summary = { 0 };
-    enum err_code code = replay_find_differences(reader, run_id, rows, &summary, err);
-    if (code != ERR_OK) {
-        return code;
+    AUTO_JSON json_t *summaries = json_array();
+    AUTO_JSON json_t *all = json_array();
+    bool has_cells = json_str(json_array_get(sweeps, 0), "name") != NULL;
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *sweep = json_array_get(sweeps, i);
+        AUTO_JSON json_t *rows = json_array();
+        struct replay_summary summary = { 0 };
+        if (replay_find_differences(reader, json_text(sweep, "id"), rows, &summary, err)
+            != ERR_OK) {
+            return err->code;
+        }
+        *differences_out += summary.differences;
+        json_push(summaries, summary_json(&summary, sweep, rows));
+        sweep_list_add_rows(sweep, rows, all);
+        if (format == OUTPUT_TABLE) {
+            strbuf_addf(out, "%s%s", json_text(sweep, "name"), has_cells ? ": " : "");
+            print_table(&summary, rows, out);
+        }
     }
-    *differences_out = summary.differences;
-    if (format == OUTPUT_TABLE) {
-        print_table(&summary, rows, out);
-    } else if (format == OUTPUT_JSON) {
-        print_json(&summary, run_id, rows, out);
-    } else {
-        output_rows(rows, difference_columns, ARRAY_LEN(difference_columns), format, 0,
-                    out);
+    if (format == OUTPUT_JSON) {
+        json_emit(has_cells ? summaries : json_array_get(summaries, 0), out, true);
+        strbuf_addc(out, '\n');
+    } else if (format != OUTPUT_TABLE) {
+        size_t first = has_cells ? 0 : 1;
+        output_rows(all, difference_columns + first,
+                    ARRAY_LEN(difference_columns) - first, format, 0, out);
     }
     return ERR_OK;
 }
 
 /* ---- the verb -------------------------------------------------------------------- */
 
-/* The run id of the sweep that was asked for. */
-static enum err_code find_sweep(struct store_reader *reader,
-                                const struct opts *opts,
-                                struct run_id *id_out,
-                                struct err *err)
+/* As sweep_list, with run ids. Only --check takes a matrix. */
+static enum err_code find_sweeps(const struct where *where,
+                                 const struct opts *opts,
+                                 json_t **out,
+                                 struct err *err)
 {
-    AUTO_JSON json_t *args = json_object();
+    AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *found = NULL;
     const char *text = opts->args_len > 0 ? opts->args[0] : "last";
-    const char *kind = NULL;
-    const char *id = NULL;
-    json_put_str(args, "ref", text);
-    if (store_query(reader, "resolve", args, &found, err) != ERR_OK
-        || json_get_str(found, "kind", "", &kind, err) != ERR_OK
-        || json_get_str(found, "run_id", "", &id, err) != ERR_OK) {
+    if (look_open(where, &look, err) != ERR_OK
+        || look_ask(look, "resolve", "ref", text, &found, err) != ERR_OK) {
         return err->code;
     }
-    if (strcmp(kind, "sweep") != 0 || !run_id_is_valid(id)) {
+    const char *kind = json_text(found, "kind");
+    if (strcmp(kind, "sweep") != 0
+        && !(strcmp(kind, "matrix") == 0 && opt_given(opts, OPT_CHECK))) {
         return err_set(err, ERR_INVALID, "'%s' is a %s, expected a sweep", text, kind);
     }
-    memcpy(id_out->hex, id, sizeof id_out->hex);
+    *out = sweep_list(look, json_text(found, "run_id"));
     return ERR_OK;
 }
 
@@ -163,18 +173,19 @@ static enum err_code replay(const struct opts *opts,
                             struct err *err)
 {
     struct store_reader *reader = NULL;
-    struct run_id id = { 0 };
+    AUTO_JSON json_t *sweeps = NULL;
     struct where where;
     where_resolve_home(opts, &where);
     if (where_check_home(&where, err) != ERR_OK
         || store_reader_open(where.home, &reader, err) != ERR_OK) {
         return err->code;
     }
-    enum err_code code = find_sweep(reader, opts, &id, err);
+    enum err_code code = find_sweeps(&where, opts, &sweeps, err);
     if (code == ERR_OK && opt_given(opts, OPT_CHECK)) {
-        code = print_check(reader, id.hex, format, out, differences_out, err);
+        code = print_check(reader, sweeps, format, out, differences_out, err);
     } else if (code == ERR_OK) {
-        code = print_log(reader, id.hex, format, out, err);
+        code = print_log(reader, json_text(json_array_get(sweeps, 0), "id"), format,
+                         out, err);
     }
     store_reader_close(reader);
     return code;

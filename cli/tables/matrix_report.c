@@ -42,21 +42,47 @@ void matrix_report_list(struct look *look, const char *ref, struct strbuf *out)
 
 /* ---- lists ---- */
 
+/* Whether a filter leaves no row of this cell. Printing it reports any error. */
+static bool is_filtered_out(struct sweep_listing probe, const json_t *sweep)
+{
+    AUTO_JSON json_t *rows = NULL;
+    struct opts opts = *probe.opts;
+    struct err err = { 0 };
+    if (probe.page == NULL
+        || !(opt_given(&opts, OPT_FILTER) || opt_given(&opts, OPT_STATE))) {
+        return false;
+    }
+    struct shared_page page = *probe.page;
+    opts.values[OPT_LIMIT] = "1";
+    probe.opts = &opts;
+    probe.page = &page;
+    return probe.read(&probe, json_text(sweep, "id"), &rows, &err) == ERR_OK
+           && json_array_size(rows) == 0;
+}
+
 static int print_sweeps(const struct sweep_listing *listing, const json_t *sweeps)
 {
     int status = 0;
+    size_t printed = 0;
     bool goes_on =
         opt_given(listing->opts, OPT_COLUMNS); /* only some cells may have them */
     for (size_t i = 0; i < json_array_size(sweeps) && (status == 0 || goes_on); i++) {
         AUTO_STRBUF struct strbuf heading = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
         const json_t *sweep = json_array_get(sweeps, i);
+        if (is_filtered_out(*listing, sweep)) {
+            continue;
+        }
         if (json_str(sweep, "name") != NULL) {
-            strbuf_addf(&heading, "%s%s:\n", i > 0 ? "\n" : "",
+            strbuf_addf(&heading, "%s%s:\n", printed > 0 ? "\n" : "",
                         json_text(sweep, "name"));
         }
         int own = output_flush(&heading);
         own = own == 0 ? listing->print(listing, json_text(sweep, "id")) : own;
         status = own != 0 ? own : status;
+        printed++;
+    }
+    if (printed == 0) {
+        output_say("no trials match");
     }
     return status;
 }
