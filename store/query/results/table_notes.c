@@ -3,9 +3,11 @@
 #include "store/query/results/results.h"
 
 #include "core/matrix_tags.h"
+#include "core/spec/point.h"
 #include "core/vocabulary.h"
 #include "store/query/budget.h"
 #include "store/query/code_versions.h"
+#include "store/query/query_matrix.h"
 
 #define TEXT_INIT STRBUF_INIT(SIZE_MAX / 2)
 
@@ -158,6 +160,95 @@ static void note_sweeps(struct result_table *table)
     }
 }
 
+static void note_mixed_files(struct result_table *table, uint64_t matrix)
+{
+    struct stmt *tag = stmt_of(&table->set.reader->db, SQL_TAG_ONE, matrix);
+    bind_text(tag, TAG_MATRIX_MIXED);
+    while (stmt_next(tag)) {
+        if (text_or(col_text(tag, 0), "")[0] != '\0') {
+            add_note(table,
+                     mem_printf("cells were run from versions of the file that differ "
+                                "in %s; run the whole file to make them comparable",
+                                col_text(tag, 0)));
+        }
+    }
+}
+
+static bool is_outside(struct store_reader *reader,
+                       const struct space *space,
+                       const struct result_run *trial)
+{
+    AUTO_JSON json_t *shown = json_object();
+    AUTO_FREE double *x = mem_alloc_array(space->len + 1, sizeof *x);
+    struct err err = { 0 };
+    put_chosen_params(reader, shown, trial->key);
+    return point_from_json(space, json_object_get(shown, "params"), x, &err) != ERR_OK;
+}
+
+/* NULL if the sweep was never edited. */
+static struct space *edited_space(struct db *db, uint64_t sweep)
+{
+    AUTO_FREE char *text = NULL;
+    struct stmt *row = stmt_of(db, SQL_SWEEP_REVISIONS, sweep);
+    while (stmt_next(row)) {
+        mem_free(text);
+        text = col_i64(row, 0) > 1 ? mem_strdup(col_text(row, 3)) : NULL;
+    }
+    return columns_space_of(text, sweep_rules_read(db, sweep));
+}
+
+/* The advice lists all such trials, or the next of them might be selected. Unlike plain
+ * numbers, --where accepts trials whose repeats were cancelled. */
+static void note_outside(struct result_table *table,
+                         const struct result_sweep *sweep,
+                         const struct map_u64 *selected)
+{
+    struct store_reader *reader = table->set.reader;
+    struct space *space = edited_space(&reader->db, sweep->run->key);
+    AUTO_STRBUF struct strbuf numbers = TEXT_INIT;
+    bool is_selected = false;
+    for (size_t i = sweep->first; space != NULL && !space->open && i < sweep->end;
+         i++) {
+        const struct result_run *trial = table->set.results.runs.ptr[i];
+        if (trial->outcome == OUTCOME_RESULT && is_outside(reader, space, trial)) {
+            is_selected |= map_u64_has(selected, trial->key);
+            strbuf_addf(&numbers, "%s%u", numbers.len > 0 ? ", " : "", trial->number);
+        }
+    }
+    space_destroy(space);
+    if (is_selected) {
+        AUTO_REF struct ref ref = ref_load(reader, sweep->run->key);
+        add_note(
+            table,
+            mem_printf(
+                "the selected trial of %s is outside the edited space; to "
+                "leave out such trials: winnow exclude %.8s --where 'number in [%s]'",
+                text_or(ref.name, ""), ref.run_id.hex, strbuf_cstr(&numbers)));
+    }
+}
+
+/* Results that the current file would not give. */
+static void note_edits(struct result_table *table)
+{
+    const struct result_set *set = &table->set;
+    CLEANUP(map_u64_fini) struct map_u64 selected = { 0 };
+    for (size_t i = 0; table->selects && i < set->results.cells.len; i++) {
+        const struct configuration *best = set->results.cells.ptr[i]->best;
+        for (size_t k = 0; best != NULL && k < best->runs.len; k++) {
+            const struct result_run *run = best->runs.ptr[k];
+            bool is_repeat = run->repeat > 1 && run->parent != NULL;
+            map_u64_set(&selected, is_repeat ? run->parent->key : run->key, NULL);
+        }
+    }
+    for (size_t i = 0; i < set->sweeps.len; i++) {
+        uint64_t matrix = set->sweeps.ptr[i].matrix;
+        if (matrix != 0 && (i == 0 || matrix != set->sweeps.ptr[i - 1].matrix)) {
+            note_mixed_files(table, matrix);
+        }
+        note_outside(table, &set->sweeps.ptr[i], &selected);
+    }
+}
+
 static void note_steps(struct result_table *table)
 {
     for (size_t i = 0; i < json_array_size(table->shown); i++) {
@@ -233,6 +324,7 @@ void result_table_explain(struct result_table *table)
     note_passed_over(table);
     note_bias(table);
     note_sweeps(table);
+    note_edits(table);
     note_steps(table);
     if (table->set.objectives_differ && !table->set.uses_own_objectives) {
         add_note(

@@ -5,6 +5,8 @@ import csv
 import io
 import itertools
 import json
+import re
+import shlex
 import urllib.request
 from typing import Any
 
@@ -159,5 +161,49 @@ def own_objectives_and_confirmation(lab: Lab) -> None:
           [{"mean": mean, "std": 0, "runs": 5} for mean in (13, 11)])
 
 
+def run_seeded(lab: Lab, seeds: list[int], choices: list[int]) -> None:
+    lab.write("t.sh", 'echo val_acc=$(($1 * 100 + $2)) test_acc=$2\n')
+    lab.winnow("run", lab.write("m.yaml", f"""sweep: 1
+name: m
+command: sh t.sh {{x}} {{seed}} {{method}}
+objective: {{metric: val_acc, goal: max}}
+matrix: {{method: [a, b]}}
+space: {{x: {{choice: {choices}}}}}
+search: {{sampler: grid}}
+repeats: {{seeds: {seeds}}}
+"""), "--http", "none")
+
+
+def replaced_seeds(lab: Lab) -> None:
+    run_seeded(lab, [1, 2], [1, 2])
+    equal(lab.winnow("logs", "m/best").err, "")
+    run_seeded(lab, [7, 8], [1, 2])
+    for command, ref in itertools.product(("artifacts", "logs", "metrics"), ("m/best", "m.a/1")):
+        warning = lab.winnow(command, ref).err
+        equal(warning.count("was removed"), 1)
+    assert "test_acc=7" in lab.winnow("logs", re.findall(r"winnow logs (\w+)", warning)[0]).out
+    lab.winnow("reproduce", "m.a/best", "--http", "none")
+    equal([run["value"] for run in lab.json("show", "last/0")["runs_list"]], [207, 208])
+    lab.winnow("confirm", "m", "-k", "1", "--repeats", "3")
+    equal([row["metrics"]["test_acc"] for row in lab.json("table", "m")],
+          [{"mean": 9, "std": 1, "runs": 3}] * 2)
+    report = lab.winnow("confirm", "m.a", "-k", "1", "--repeats", "3").out
+    assert "209" in report and "207" in report, report
+    equal([(row["cell"], row["differences"]) for row in lab.json("replay", "m", "--check")],
+          [("m.a", 0), ("m.b", 0)])
+
+
+def narrowed_space(lab: Lab) -> None:
+    run_seeded(lab, [1], [1, 2, 3, 4])
+    run_seeded(lab, [1], [2, 3, 4])
+    assert "outside" not in lab.winnow("table", "m").out
+    run_seeded(lab, [1], [1, 2])
+    for advice in re.findall(r"winnow (exclude .*)", lab.winnow("table", "m").out):
+        lab.winnow(*shlex.split(advice))
+    equal([row["params"]["x"] for row in lab.json("table", "m")], [2, 2])
+    assert "outside" not in lab.winnow("table", "m").out
+    assert lab.winnow("trials", "m", "--filter", "params.method = 'b'").out.startswith("m.b:")
+
+
 main(reading, failed_and_removed_cells, cells_without_trials, own_objectives_and_confirmation,
-     files_logs_pages_and_labels)
+     files_logs_pages_and_labels, replaced_seeds, narrowed_space)
