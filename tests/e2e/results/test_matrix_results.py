@@ -183,7 +183,7 @@ def replaced_seeds(lab: Lab) -> None:
         equal(warning.count("was removed"), 1)
     assert "test_acc=7" in lab.winnow("logs", re.findall(r"winnow logs (\w+)", warning)[0]).out
     lab.winnow("reproduce", "m.a/best", "--http", "none")
-    equal([run["value"] for run in lab.json("show", "last/0")["runs_list"]], [207, 208])
+    equal([run["value"] for run in lab.json("show", "m.a-1-again/0")["runs_list"]], [207, 208])
     lab.winnow("confirm", "m", "-k", "1", "--repeats", "3")
     equal([row["metrics"]["test_acc"] for row in lab.json("table", "m")],
           [{"mean": 9, "std": 1, "runs": 3}] * 2)
