@@ -197,8 +197,16 @@ static struct space *edited_space(struct db *db, uint64_t sweep)
     return columns_space_of(text, sweep_rules_read(db, sweep));
 }
 
-/* The advice lists all such trials, or the next of them might be selected. Unlike plain
- * numbers, --where accepts trials whose repeats were cancelled. */
+/* Its outcome is only that of its own run, and `exclude` refuses unfinished trials. */
+static bool has_finished(struct db *db, const struct result_run *trial)
+{
+    struct stmt *row = stmt_of(db, SQL_RESULT_RUN, trial->key);
+    bool finished = stmt_next(row) && col_u32(row, 5) == TRIAL_FINISHED;
+    stmt_end(row);
+    return finished;
+}
+
+/* The advice lists all such trials, or the next of them might be selected. */
 static void note_outside(struct result_table *table,
                          const struct result_sweep *sweep,
                          const struct map_u64 *selected)
@@ -210,20 +218,19 @@ static void note_outside(struct result_table *table,
     for (size_t i = sweep->first; space != NULL && !space->open && i < sweep->end;
          i++) {
         const struct result_run *trial = table->set.results.runs.ptr[i];
-        if (trial->outcome == OUTCOME_RESULT && is_outside(reader, space, trial)) {
+        if (has_finished(&reader->db, trial) && is_outside(reader, space, trial)) {
             is_selected |= map_u64_has(selected, trial->key);
-            strbuf_addf(&numbers, "%s%u", numbers.len > 0 ? ", " : "", trial->number);
+            strbuf_addf(&numbers, " %u", trial->number);
         }
     }
     space_destroy(space);
     if (is_selected) {
         AUTO_REF struct ref ref = ref_load(reader, sweep->run->key);
-        add_note(
-            table,
-            mem_printf(
-                "the selected trial of %s is outside the edited space; to "
-                "leave out such trials: winnow exclude %.8s --where 'number in [%s]'",
-                text_or(ref.name, ""), ref.run_id.hex, strbuf_cstr(&numbers)));
+        add_note(table,
+                 mem_printf("the selected trial of %s is outside the edited space; "
+                            "to leave out such trials: winnow exclude %.8s%s",
+                            text_or(ref.name, ""), ref.run_id.hex,
+                            strbuf_cstr(&numbers)));
     }
 }
 

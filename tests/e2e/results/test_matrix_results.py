@@ -6,7 +6,6 @@ import io
 import itertools
 import json
 import re
-import shlex
 import urllib.request
 from typing import Any
 
@@ -93,7 +92,8 @@ def files_logs_pages_and_labels(lab: Lab) -> None:
     cells = {f"m.{method}.10": peak for method, peak in PEAKS.items()}
     trials = sorted(f"{cell}/{number}" for cell in cells for number in range(3))
     for options in ([], ["-f"]):
-        equal(sorted(line.split(":")[0] for line in lab.winnow("logs", "m", *options).out.splitlines()),
+        equal(sorted(line.split(":")[0]
+                     for line in lab.winnow("logs", "m", *options).out.splitlines()),
               trials)
     assert "m.deep.10: val_acc=10 test_acc=12" in lab.winnow("logs", "m/best").out
     equal(sorted(f"{row['cell']}/{row['trial']}" for row in lab.json("artifacts", "m")), trials)
@@ -103,13 +103,15 @@ def files_logs_pages_and_labels(lab: Lab) -> None:
     equal({cell: int(lab.read(f"best/{cell}/x.txt")) for cell in cells}, cells)
     for ref in ("m", "m/best"):
         equal({row["cell"]: row["value"] for row in lab.json("metrics", ref, "loss")}, cells)
-        equal({row["cell"]: row["value"] for row in lab.json("metrics", ref) if row["key"] == "loss"},
+        equal({row["cell"]: row["value"]
+               for row in lab.json("metrics", ref) if row["key"] == "loss"},
               cells)
     lab.fails("metrics", "m", "los", status=None, says="has no metric")
 
     first = lab.winnow("trials", "m", "-n", "2", "-o", "json")
     rest = lab.winnow("trials", "m", "-n", "2", "-o", "json", "--page", first.err.split()[-1])
-    equal(sorted(f"{row['cell']}/{row['number']}" for page in (first, rest) for row in json.loads(page.out)),
+    equal(sorted(f"{row['cell']}/{row['number']}"
+                 for page in (first, rest) for row in json.loads(page.out)),
           trials)
     equal(rest.err, "")
 
@@ -199,7 +201,7 @@ def narrowed_space(lab: Lab) -> None:
     assert "outside" not in lab.winnow("table", "m").out
     run_seeded(lab, [1], [1, 2])
     for advice in re.findall(r"winnow (exclude .*)", lab.winnow("table", "m").out):
-        lab.winnow(*shlex.split(advice))
+        lab.winnow(*advice.split())
     equal([row["params"]["x"] for row in lab.json("table", "m")], [2, 2])
     assert "outside" not in lab.winnow("table", "m").out
     assert lab.winnow("trials", "m", "--filter", "params.method = 'b'").out.startswith("m.b:")
