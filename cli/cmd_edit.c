@@ -20,7 +20,9 @@
 #include "cli/io/output.h"
 #include "cli/snapshot.h"
 #include "client/connection/sweep_list.h"
+#include "client/project/config_digest.h"
 #include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "client/project/project_send.h"
 #include "client/project/spec_file.h"
 #include "client/project/spec_load.h"
@@ -415,6 +417,22 @@ pack_snapshot(struct snapshot *self, struct edited *edited, struct err *err)
                : err->code;
 }
 
+/* Whether the edited base file gives the sweep's trials the same values. */
+static bool has_same_config(const struct where *where, const struct edited *edited)
+{
+    CLEANUP(config_bases_fini)
+    struct config_bases bases = { .project = edited->file.project.folder,
+                                  .home = where->home };
+    AUTO_SWEEP_SPEC struct sweep_spec *was =
+        edited_file_parse(&edited->file, edited->text);
+    AUTO_SWEEP_SPEC struct sweep_spec *now =
+        edited_file_parse(&edited->file, edited->file.text);
+    AUTO_FREE char *before =
+        config_digest(&bases, was, json_text(edited->shown, "project"));
+    AUTO_FREE char *after = config_digest(&bases, now, "");
+    return before != NULL && after != NULL && strcmp(before, after) == 0;
+}
+
 static enum err_code
 update_sweep(struct snapshot *self, const char *ref, struct err *err)
 {
@@ -442,6 +460,17 @@ update_sweep(struct snapshot *self, const char *ref, struct err *err)
         json_put(self->changes, package, found != NULL ? found : json_object());
     }
     json_t *paths = json_object_get(self->changes, package);
+    if (self->request.keeps_config && edited.file.config_changed) {
+        if (json_object_size(paths) <= 1) { /* only the base file has changed */
+            return ERR_OK;
+        }
+        if (!has_same_config(self->where, &edited)) {
+            output_say("cell %s keeps its old snapshot, because it needs the config "
+                       "file that it started with",
+                       edited.name);
+            return ERR_OK;
+        }
+    }
     AUTO_JSON json_t *response = NULL;
     /* The file's text has the present hash of its base config file. */
     const struct ev_steer steer = { .verb = STEER_EDIT,

@@ -95,8 +95,10 @@ static bool warn_of_changes(struct local *local, bool has_ended, bool has_result
     enum project_use use = has_ended              ? PROJECT_UNUSED
                            : runs_snapshot(local) ? PROJECT_SNAPSHOT
                                                   : PROJECT_IN_PLACE;
+    const struct spec_file *file = local->config->request.file;
     AUTO_FREE char *warning = project_change_warning(
-        local->config->home, local->sweep_id, use, &affects_trials);
+        local->config->home, local->sweep_id, file != NULL ? file->source : NULL, use,
+        &affects_trials);
     if (warning != NULL) {
         local->warned_of_changes = true;
     }

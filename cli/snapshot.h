@@ -6,9 +6,10 @@
 #include "client/connection/where.h"
 
 struct snapshot_request {
-    bool is_local; /* its agents can reach the project's directory */
-    bool resumes;  /* a stopped sweep is about to run too */
-    bool retries;  /* … and so is a finished one */
+    bool is_local;     /* its agents can reach the project's directory */
+    bool resumes;      /* a stopped sweep is about to run too */
+    bool retries;      /* … and so is a finished one */
+    bool keeps_config; /* cells were matched by the values of their config files */
 };
 
 /* Replaces the package of an unfinished sweep, or those of a matrix's unfinished cells,

@@ -5,6 +5,7 @@
 #include "base/json_reader.h"
 #include "cli/io/output.h"
 #include "core/gpu_share.h"
+#include "core/matrix_tags.h"
 #include "core/project_tags.h"
 #include "core/seed_tags.h"
 #include "core/tracking/tracking.h"
@@ -59,7 +60,9 @@ static const char *const added_tags[] = { "tags." TAG_FILES_WRITTEN,
                                           "tags." TAG_GPUS_FRACTION,
                                           "tags." TAG_CODE_VERSION,
                                           "tags." TAG_SEED,
-                                          "tags." TAG_SEED_REMOVED };
+                                          "tags." TAG_SEED_REMOVED,
+                                          "tags." TAG_MATRIX_ORDER,
+                                          "tags." TAG_MATRIX_MIXED };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs
  * may have had the same columns, which then stay. */

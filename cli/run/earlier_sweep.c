@@ -113,7 +113,28 @@ static void say_why_new(const struct opts *opts,
 }
 
 static enum err_code
-choose_for_cells(const struct opts *opts, struct matrix_start *start, struct err *err)
+ask_to_start_over(bool may_continue, enum file_wish *wish, struct err *err)
+{
+    for (;;) {
+        AUTO_FREE char *answer = prompt_ask(
+            may_continue ? "Start those cells over (y), continue them with their "
+                           "results (c), or cancel (n)? [y/c/N] "
+                         : "Start those cells over (y), or cancel (n)? [y/N] ");
+        if (answer == NULL || abbreviates(answer, "no")
+            || strcasecmp(answer, "cancel") == 0) {
+            return err_set(err, ERR_USAGE, "nothing was started");
+        }
+        if (abbreviates(answer, "yes")) {
+            return ERR_OK;
+        }
+        if (may_continue && abbreviates(answer, "continue")) {
+            *wish = WISH_CONTINUE;
+            return ERR_OK;
+        }
+    }
+}
+
+static enum err_code choose_for_cells(struct matrix_start *start, struct err *err)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     if (start->refusal.code != ERR_OK) {
@@ -129,19 +150,14 @@ choose_for_cells(const struct opts *opts, struct matrix_start *start, struct err
     output_say(
         "the earlier results may not be comparable with new ones; they stay stored%s",
         start->by_label ? "" : ", and return if you undo the change");
-    if (!prompt_is_typed()) {
-        return ERR_OK;
+    if (prompt_is_typed()) {
+        return ask_to_start_over(cost.may_continue, &start->wish, err);
     }
-    if (!cost.may_continue || opt_given(opts, OPT_SET)) {
-        return ask("Start those cells over? [Y/n] ", "yes", "no") == 0
-                   ? ERR_OK
-                   : err_set(err, ERR_USAGE, "nothing was started");
+    if (cost.may_continue) {
+        output_say("to keep results across such a change, pass --continue when you "
+                   "first run it");
     }
-    int answer =
-        ask("Continue those cells and keep their results, or start new ones? [c/N] ",
-            "new", "continue");
-    start->wish = answer == 1 ? WISH_CONTINUE : WISH_NONE;
-    return answer < 0 ? err_set(err, ERR_USAGE, "no answer") : ERR_OK;
+    return ERR_OK;
 }
 
 enum file_wish sweep_file_wish(const struct opts *opts)
@@ -163,7 +179,7 @@ enum err_code sweep_file_load(const struct opts *opts,
         return err->code;
     }
     if (matrix_out->matrix.len > 0) {
-        return choose_for_cells(opts, matrix_out, err);
+        return choose_for_cells(matrix_out, err);
     }
     if (spec_file_parse(file, output_say, spec_out, err) != ERR_OK
         || spec_file_warn(file, *spec_out, false, output_say, err) != ERR_OK

@@ -62,7 +62,7 @@ void resume_warn_of_changes(const struct opts *opts,
 {
     AUTO_FREE char *warning =
         place_is_pool(opts, home, sweep)
-            ? project_change_warning(home, sweep, PROJECT_SNAPSHOT, NULL)
+            ? project_change_warning(home, sweep, NULL, PROJECT_SNAPSHOT, NULL)
             : NULL;
     if (warning != NULL) {
         output_say("%s", warning);

@@ -353,6 +353,7 @@ static void on_continuing(void *ctx, const char *id)
     }
     const struct snapshot_request request = {
         .is_local = pool_text_shares_files(start->first_pool),
+        .keeps_config = config->request.matrix != NULL,
         .resumes = config->request.sweep != NULL && !config->request.only_running
     };
     snapshot_update(&(struct where){ .home = config->home }, id, request);

@@ -76,9 +76,11 @@ enum project_use {
 };
 
 /* The warning for changes since the sweep's last revision, with the remedy (owned);
- * NULL: there are none. *affects_trials_out, which may be NULL, is set only then. */
+ * NULL: there are none. *affects_trials_out, which may be NULL, is set only then.
+ * `source` names the sweep file, or is NULL. */
 char *project_change_warning(const char *home,
                              const char *sweep,
+                             const char *source,
                              enum project_use use,
                              bool *affects_trials_out) MUST_USE;
 

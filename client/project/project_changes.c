@@ -14,6 +14,7 @@
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
+#include "core/spec/next_command.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "package/manifest.h"
@@ -359,8 +360,26 @@ static bool has_run_with_changes(const struct stored *stored)
            && strcmp(json_text(tags, TAG_PROJECT_CHANGED_AT), time) == 0;
 }
 
+static char *matrix_warning(const char *files, const char *source, enum project_use use)
+{
+    AUTO_STRBUF struct strbuf word = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_FREE char *path = mem_strdup(text_or(source, "FILE"));
+    if (str_ends(str_from(path), STR_LIT(SOURCE_AFTER_SET))) {
+        path[strlen(path) - strlen(SOURCE_AFTER_SET)] = '\0';
+    }
+    shell_word_add(path, " ", &word);
+    return mem_printf(
+        "the project has changed since the matrix started (%s); finished results stay, "
+        "and %s the changed files; to run one row again, use winnow run %s --new --set "
+        "matrix.KEY=VALUE, or leave out --set to run everything again",
+        files,
+        use == PROJECT_SNAPSHOT ? "only new and retried cells use" : "later runs use",
+        strbuf_cstr(&word));
+}
+
 char *project_change_warning(const char *home,
                              const char *sweep,
+                             const char *source,
                              enum project_use use,
                              bool *affects_trials_out)
 {
@@ -381,12 +400,7 @@ char *project_change_warning(const char *home,
         *affects_trials_out = use == PROJECT_IN_PLACE;
     }
     if (stored.is_matrix) {
-        return mem_printf("the project has changed since the matrix started (%s); "
-                          "finished results stay, and %s the changed files; to run "
-                          "everything again, use winnow run FILE --new",
-                          files,
-                          use == PROJECT_SNAPSHOT ? "only new and retried cells use"
-                                                  : "later runs use");
+        return matrix_warning(files, source, use);
     }
     strbuf_addf(&text, "the project has changed since the sweep started (%s), %s; ",
                 files, consequence(use));

@@ -4,6 +4,7 @@
  * the key, because a value may contain a password. */
 #include "client/project/spec_load.h"
 
+#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "client/project/matrix_file.h"
@@ -77,6 +78,25 @@ static bool axis_has(const struct yaml_node *axis, const struct yaml_node *value
     return false;
 }
 
+static enum err_code refuse_value(const char *key,
+                                  const struct yaml_node *axis,
+                                  const struct yaml_node *value,
+                                  struct err *err)
+{
+    AUTO_STRBUF struct strbuf option = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf word = STRBUF_INIT(SIZE_MAX / 2);
+    strbuf_addf(&option, "%s=[", key);
+    for (size_t i = 0; i <= axis->len; i++) {
+        spec_print_flow(i < axis->len ? axis->items[i] : value, &option);
+        strbuf_adds(&option, i < axis->len ? ", " : "]");
+    }
+    shell_word_add(strbuf_cstr(&option), " ", &word);
+    return err_set(
+        err, ERR_INVALID,
+        "'%s' has no value '%.60s' in the file; correct it, or add it with --set %s",
+        key, value->text, strbuf_cstr(&word));
+}
+
 /* Values that the file has select cells. Any others replace the key's list. */
 static enum err_code select_cells(char **text,
                                   const struct yaml_node *root,
@@ -97,6 +117,10 @@ static enum err_code select_cells(char **text,
     json_emit_str(str_from(name), &list);
     for (size_t i = 0; i < (is_list ? given->len : 1); i++) {
         const struct yaml_node *item = is_list ? given->items[i] : given;
+        if (!axis_has(axis, item) && axis->kind == YAML_SEQ
+            && given->kind == YAML_SCALAR) {
+            return refuse_value(key, axis, item, err);
+        }
         if (!axis_has(axis, item)) {
             return axis->kind == YAML_MAP && item->kind == YAML_SCALAR
                        ? err_set(err, ERR_INVALID,

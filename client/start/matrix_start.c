@@ -9,6 +9,7 @@
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "client/connection/parent_run.h"
+#include "client/project/config_digest.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
@@ -58,7 +59,7 @@ static json_t *find_parent(const struct where *where, const char *name)
     return is_found ? mem_take(&parent) : NULL;
 }
 
-/* Adds "text" and "current" to each row. */
+/* Adds "text", "project" and "current" to each row. */
 static enum err_code
 read_stored(struct matrix_start *start, const struct where *where, struct err *err)
 {
@@ -85,6 +86,7 @@ read_stored(struct matrix_start *start, const struct where *where, struct err *e
             return err->code;
         }
         json_copy_member(sweep, "text", row, "text");
+        json_copy_member(sweep, "project", row, "project");
         json_put_bool(row, "current",
                       !json_flag(seen, json_text(row, "cell"))
                           && !json_flag(row, "removed"));
@@ -136,6 +138,9 @@ take_stored(struct matrix_start *start, size_t index, json_t *row, bool is_same)
         && (starts_over || rebase_cell(cell, &start->matrix.cells[index], stored))) {
         enum key_change change = sweep_spec_change(stored, cell->spec).kind;
         cell->facts.change = change < CHANGE_SEARCH ? change : CHANGE_SEARCH;
+        if (!start->matrix.cells[index].is_selected) {
+            cell->cause = cell_search_difference(stored, cell->spec);
+        }
         return;
     }
     cell->facts.change =
@@ -177,19 +182,26 @@ apply_match(struct matrix_start *start, size_t index, json_t *same, json_t *outd
 
 /* `spec` may be NULL. The caller frees the identity. */
 static struct cell_match describe_cell(const struct sweep_spec *spec,
+                                       const char *digest,
                                        const char *name,
                                        const char *values,
                                        bool by_label)
 {
-    AUTO_FREE char *identity = spec != NULL ? cell_identity(spec) : NULL;
+    AUTO_FREE char *identity =
+        spec != NULL ? cell_identity_with_config(spec, digest) : NULL;
     return (struct cell_match){ .identity = mem_printf("%s%s", text_or(identity, ""),
                                                        by_label ? values : ""),
                                 .name = name,
                                 .values = values };
 }
 
-static void match_cells(struct matrix_start *start, const struct spec_file *file)
+static void match_cells(struct matrix_start *start,
+                        const struct spec_file *file,
+                        const struct where *where)
 {
+    CLEANUP(config_bases_fini)
+    struct config_bases bases = { .project = file->project.folder,
+                                  .home = where->connect == NULL ? where->home : NULL };
     size_t len = start->matrix.len;
     size_t stored_len = json_array_size(start->stored);
     AUTO_FREE struct cell_match *cells =
@@ -197,15 +209,17 @@ static void match_cells(struct matrix_start *start, const struct spec_file *file
     struct cell_match *stored = cells + len;
     for (size_t i = 0; i < len; i++) {
         const struct matrix_cell *cell = &start->matrix.cells[i];
-        cells[i] = describe_cell(start->cells[i].spec, cell->name, cell->values,
+        AUTO_FREE char *digest = config_digest(&bases, start->cells[i].spec, "");
+        cells[i] = describe_cell(start->cells[i].spec, digest, cell->name, cell->values,
                                  start->by_label);
     }
     for (size_t i = 0; i < stored_len; i++) {
         const json_t *row = json_array_get(start->stored, i);
         AUTO_SWEEP_SPEC struct sweep_spec *spec =
             edited_file_parse(file, json_text(row, "text"));
-        stored[i] = describe_cell(spec, json_text(row, "name"), json_text(row, "cell"),
-                                  start->by_label);
+        AUTO_FREE char *digest = config_digest(&bases, spec, json_text(row, "project"));
+        stored[i] = describe_cell(spec, digest, json_text(row, "name"),
+                                  json_text(row, "cell"), start->by_label);
         stored[i].is_current = json_flag(row, "current");
     }
     cells_match(cells, len, stored, stored_len);
@@ -273,7 +287,7 @@ enum err_code matrix_start_load(struct spec_file *file,
         code = read_stored(out, where, err);
     }
     if (code == ERR_OK && out->parent != NULL) {
-        match_cells(out, file);
+        match_cells(out, file, where);
     }
     for (size_t i = 0; i < out->matrix.len && code == ERR_OK; i++) {
         if (out->matrix.cells[i].is_selected) {
@@ -351,14 +365,14 @@ struct matrix_cost matrix_start_cost(const struct matrix_start *start,
         cost = (struct matrix_cost){ .outdated = cost.outdated + leaving };
         causes[FILE_NEW] = "the keys of matrix";
     }
-    add_count(counts[FILE_NOTHING], "kept", NULL, out);
-    add_count(counts[FILE_RESUME] + counts[FILE_EDIT], "continued", causes[FILE_EDIT],
+    add_count(counts[FILE_NOTHING], "to keep", NULL, out);
+    add_count(counts[FILE_RESUME] + counts[FILE_EDIT], "to continue", causes[FILE_EDIT],
               out);
-    add_count(counts[FILE_NEW], "added", causes[FILE_NEW], out);
-    add_count(counts[FILE_REPLACE], "started over", causes[FILE_REPLACE], out);
+    add_count(counts[FILE_NEW], "to add", causes[FILE_NEW], out);
+    add_count(counts[FILE_REPLACE], "to start over", causes[FILE_REPLACE], out);
     add_count(start->matrix.len - start->matrix.selected, "not selected",
               causes[FILE_NOTHING], out);
-    add_count(leaving, "removed from the table but still stored", NULL, out);
+    add_count(leaving, "to leave the table but stay stored", NULL, out);
     if (start->by_label && counts[FILE_NEW] + counts[FILE_REPLACE] > 0) {
         strbuf_adds(out, "; the coordinator is of an earlier release, which cannot "
                          "reuse renamed or replaced cells");
@@ -391,6 +405,27 @@ static int lock_creation(const struct where *where)
     return fd;
 }
 
+static void put_mixed_tag(const struct matrix_start *start, json_t *tags)
+{
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(TAG_VALUE_CHARS_MAX);
+    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    for (size_t i = 0; i < start->matrix.len; i++) {
+        struct str rest = str_from(start->cells[i].cause);
+        struct str key;
+        while (!start->matrix.cells[i].is_selected
+               && str_split_next(&rest, ',', &key)) {
+            key = str_trim(key);
+            if (key.len > 0 && map_str_set(&seen, key, &keys) == NULL) {
+                strbuf_addf(&keys, "%s%.*s", keys.len > 0 ? ", " : "", STR_ARG(key));
+            }
+        }
+    }
+    if (keys.len > 0
+        || json_str(json_object_get(start->parent, "tags"), TAG_MATRIX_MIXED) != NULL) {
+        json_put_str(tags, TAG_MATRIX_MIXED, strbuf_cstr(&keys));
+    }
+}
+
 static enum err_code write_parent(struct submission *self, struct err *err)
 {
     const struct matrix_start *start = self->start;
@@ -399,6 +434,7 @@ static enum err_code write_parent(struct submission *self, struct err *err)
     AUTO_JSON json_t *tags = json_object_with(TAG_MATRIX, keys);
     json_put_str(tags, TAG_MATRIX_ORDER,
                  strlen(order) <= TAG_VALUE_CHARS_MAX ? order : "{}");
+    put_mixed_tag(start, tags);
     AUTO_JSON json_t *parent = start->parent != NULL || wants_new_matrix(start)
                                    ? json_incref(start->parent)
                                    : find_parent(self->where, start->matrix.name);

@@ -6,7 +6,9 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/num.h"
 #include "core/config/config_literal.h"
+#include "core/config/config_values.h"
 
 void config_changes_fini(struct config_changes *changes)
 {
@@ -95,6 +97,64 @@ enum err_code trial_config_merge(const char *path,
         config_file_encode(&file, out);
     }
     return code;
+}
+
+/* Equal values give the same text, however the file or config_merge spells them. */
+static void print_scalar(const struct doc_node *node, struct strbuf *out)
+{
+    struct str text = { node->text, node->text_len };
+    double number = 0;
+    if (node->plain && strpbrk(node->text, ".eE") != NULL
+        && num_parse_f64(text, &number) == ERR_OK) {
+        strbuf_addf(out, "float %a", number);
+    } else if (node->plain && str_list_has(STR_LIT("True False"), ' ', node->text)) {
+        strbuf_adds(out, node->text[0] == 'T' ? "true" : "false");
+    } else if (config_node_is_null(node)) {
+        strbuf_adds(out, "null");
+    } else if (node->plain && strpbrk(node->text, "/ \n") == NULL) {
+        strbuf_add_str(out, text);
+    } else {
+        config_literal_string(text, LITERAL_YAML_PLAIN, out);
+    }
+}
+
+bool config_values_print(const struct sweep_spec *spec,
+                         struct str base,
+                         struct strbuf *out)
+{
+    AUTO_CONFIG_CHANGES struct config_changes changes = { 0 };
+    AUTO_CONFIG_FILE struct config_file file = { 0 };
+    struct err ignored = { 0 };
+    for (size_t i = 0; i < spec->space->len; i++) {
+        const struct param *param = &spec->space->params[i];
+        struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
+        /* Trials in which it is inactive get the value of the base file. */
+        if (param->when != NULL
+            || config_entries_have(&spec->config->set, param->name)) {
+            continue;
+        }
+        if (param->low < param->high) {
+            strbuf_adds(&value, "0");
+        } else {
+            value_print_config(space_value(spec->space, i, param->low), &value);
+        }
+        add_change(&changes, param->name, &value,
+                   missing_of(spec->config, param->name, is_named(spec, i)));
+    }
+    if (config_file_open(&file, spec->config->path, base, &ignored) != ERR_OK
+        || config_merge(&file, changes.list.ptr, changes.list.len, &ignored)
+               != ERR_OK) {
+        return false;
+    }
+    for (uint32_t i = 0; i < file.doc.nodes.len; i++) {
+        const struct doc_node *node = &file.doc.nodes.ptr[i];
+        strbuf_addf(out, "\n%d %u %u %s ", (int)node->kind, node->len,
+                    document_resolve(&file.doc, i), text_or(node->full_tag, ""));
+        if (node->kind == DOC_SCALAR) {
+            print_scalar(node, out);
+        }
+    }
+    return true;
 }
 
 static void wandb_values(const struct sweep_spec *spec,

@@ -40,18 +40,21 @@ static bool fixes_param(const struct sweep_spec *spec, const char *name)
 
 static void put_command_and_params(const struct sweep_spec *spec,
                                    const struct sweep_spec *other,
+                                   bool has_digest,
                                    json_t *parts)
 {
     const struct space *space = spec->space;
     AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
     AUTO_FREE bool *varies = mem_alloc_array(space->len, sizeof *varies);
-    bool gets_all = spec->config != NULL || spec->wandb != NULL
+    bool gets_all = (spec->config != NULL && !has_digest) || spec->wandb != NULL
                     || spec_uses(spec, PLACEHOLDER_ARGS_JSON_FILE);
     for (size_t i = 0; i < space->len; i++) {
         const struct param *param = &space->params[i];
         AUTO_STRBUF struct strbuf value = STRBUF_INIT(SIZE_MAX / 2);
         x[i] = is_never_active(param) ? (double)NAN : param->low;
         varies[i] = param_varies(param);
+        bool is_covered = has_digest ? !config_entries_use_param(&spec->config->set, i)
+                                     : command_uses_param(spec->command, i);
         if (varies[i] && param->low < param->high) {
             /* A null would drop its optional group. */
             x[i] = space_value(space, i, x[i]).kind == VALUE_NULL ? param->high : x[i];
@@ -60,7 +63,7 @@ static void put_command_and_params(const struct sweep_spec *spec,
             }
         } else if (!isnan(x[i])
                    && (gets_all || varies[i] || fixes_param(other, param->name)
-                       || !command_uses_param(spec->command, i))) {
+                       || !is_covered)) {
             point_print_value(space, i, x[i], &value);
             strbuf_addf(&value, " %d", (int)space_value(space, i, x[i]).kind);
             put_part(parts, "params", param->name, strbuf_cstr(&value));
@@ -132,20 +135,27 @@ static void put_fixed_facts(const struct sweep_spec *spec, json_t *parts)
 /* Values that `other` (may be NULL) fixes too are listed even if the command has them.
  */
 static json_t *collect_parts(const struct sweep_spec *spec,
-                             const struct sweep_spec *other)
+                             const struct sweep_spec *other,
+                             const char *digest)
 {
     json_t *parts = json_object();
-    put_command_and_params(spec, other, parts);
+    put_command_and_params(spec, other, digest != NULL, parts);
     put_keys(spec, parts);
     put_fixed_facts(spec, parts);
     json_put_optional(parts, "config (the content of its file)",
-                      spec->config != NULL ? spec->config->sha256 : NULL);
+                      spec->config != NULL ? text_or(digest, spec->config->sha256)
+                                           : NULL);
     return parts;
 }
 
 char *cell_identity(const struct sweep_spec *spec)
 {
-    AUTO_JSON json_t *parts = collect_parts(spec, NULL);
+    return cell_identity_with_config(spec, NULL);
+}
+
+char *cell_identity_with_config(const struct sweep_spec *spec, const char *digest)
+{
+    AUTO_JSON json_t *parts = collect_parts(spec, NULL, digest);
     size_t len = json_dumpb(parts, NULL, 0, JSON_SORT_KEYS);
     char *text = mem_alloc(len + 1);
     json_dumpb(parts, text, len, JSON_SORT_KEYS);
@@ -154,8 +164,8 @@ char *cell_identity(const struct sweep_spec *spec)
 
 char *cell_difference(const struct sweep_spec *was, const struct sweep_spec *now)
 {
-    AUTO_JSON json_t *before = collect_parts(was, now);
-    AUTO_JSON json_t *after = collect_parts(now, was);
+    AUTO_JSON json_t *before = collect_parts(was, now, NULL);
+    AUTO_JSON json_t *after = collect_parts(now, was, NULL);
     AUTO_JSON json_t *all = json_copy(before);
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(SIZE_MAX / 2);
     json_object_update(all, after);
@@ -168,6 +178,24 @@ char *cell_difference(const struct sweep_spec *was, const struct sweep_spec *now
         }
     }
     return mem_strdup(keys.len > 0 ? keys.ptr : "command");
+}
+
+char *cell_search_difference(const struct sweep_spec *was, const struct sweep_spec *now)
+{
+    AUTO_STRBUF struct strbuf all = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf keys = STRBUF_INIT(SIZE_MAX / 2);
+    IGNORE_ERR(sweep_spec_diff(was, now, &all), "`all` says it");
+    struct str rest = strbuf_str(&all);
+    struct str key;
+    while (str_split_next(&rest, ',', &key)) {
+        key = str_trim(key);
+        AUTO_FREE char *section = mem_strndup(key.ptr, str_chr(key, '.'));
+        if (str_list_has(STR_LIT("space forbid enqueue search stop repeats budget"),
+                         ' ', section)) {
+            strbuf_addf(&keys, "%s%.*s", keys.len > 0 ? ", " : "", STR_ARG(key));
+        }
+    }
+    return keys.len > 0 ? strbuf_take(&keys) : NULL;
 }
 
 bool cell_may_continue(const struct sweep_spec *was, const struct sweep_spec *now)

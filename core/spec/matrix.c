@@ -10,6 +10,7 @@
 #include "core/record.h"
 #include "core/spec/cell_identity.h"
 #include "core/spec/expr_fold.h"
+#include "core/spec/spec_config.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/spec_space.h"
@@ -536,6 +537,7 @@ char *matrix_cell_rebase(const struct matrix_cell *cell,
     strip_enqueued(&e, &tree);
     tree = with_key(&e, tree, "command", get_key(old.root, "command"));
     tree = with_key(&e, tree, "params", get_key(old.root, "params"));
+    tree = with_key(&e, tree, CONFIG_HASH_KEY, get_key(old.root, CONFIG_HASH_KEY));
     if (!stored->space->open) {
         tree = with_key(&e, tree, "space", get_key(old.root, "space"));
     }

@@ -73,11 +73,13 @@ def cells_follow_their_programs(lab: Lab) -> None:
     path = write(lab, "a, b")
     lab.winnow("run", path, *NO_PAGE)
     equal(lab.json("plan", write(lab, "a, b", depth=3))["cost"],
-          "2 cells kept, 2 started over (the file differs in params.depth)")
-    terminal = Terminal([WINNOW, "run", path, *NO_PAGE], cwd=lab.folder, env=lab.env)
-    assert "2 started over" in terminal.expect("[c/N] ")
-    terminal.type("\n")
-    terminal.finish()
+          "2 cells to keep, 2 to start over (the file differs in params.depth)")
+    for answer, status, loss in (("n", 2, 210), ("", 2, 210), ("y", 0, 310)):
+        terminal = Terminal([WINNOW, "run", path, *NO_PAGE], cwd=lab.folder, env=lab.env)
+        assert "2 to start over" in terminal.expect("[y/c/N] ")
+        terminal.type(answer + "\n")
+        terminal.finish(status)
+        equal(table(lab)["a deep"], loss)
     equal(ran_by(lab, "run", write(lab, "b, a")), [])
     equal(lab.json("best", "paper.a.deep")["value"], 210)
     swapped = lab.read(path).replace("deep", "flat").replace("flat", "deep", 1)
@@ -99,6 +101,42 @@ def a_label_replaces_a_passed_value(lab: Lab) -> None:
     lab.write(path, text.replace("[a]", "{A: {params: {data: a}}}"))
     equal(ran_by(lab, "run", path), [])
     equal(table(lab), {"A flat": 110, "A deep": 210})
+
+
+def cells_follow_their_config_values(lab: Lab) -> None:
+    lab.write("p/t.sh", f"echo $(grep ^epochs $1) $2 >>{lab.folder}/ran; echo loss=1")
+    for freeze in ("true", "false"):
+        def run(base: str, seeds: str, axis: str = "") -> list[str]:
+            lab.write("p/base.yaml", "method: z\n" + base)
+            return ran_by(lab, "run", lab.write("p/s.yaml", f"""sweep: 1
+name: m{freeze}
+command: sh t.sh {{config}} {{seed}}
+config: base.yaml
+objective: {{metric: loss}}
+project: {{freeze: {freeze}}}
+repeats: {{seeds: [{seeds}]}}
+matrix: {{method: [a], {axis}}}
+"""))
+
+        equal(run("epochs: 4\nx: [a, 0.10]", "1"), ["epochs: 4 1"])
+        equal(run("# note\nepochs: 4\nx:\n- 'a'\n- 0.1", "1, 2"), ["epochs: 4 2"])
+        assert "out of date" not in str(lab.json("show", f"m{freeze}.a"))
+        equal(run("epochs: 8\nx: [a, 0.1]", "1, 3", "epochs: [4, 8]"),
+              ["epochs: 4 3", "epochs: 8 1", "epochs: 8 3"])
+        equal(run("epochs: 4\nx: [b, 0.1]", "1"), ["epochs: 4 1"])
+
+
+def mixed_settings_are_recorded(lab: Lab) -> None:
+    def mixed_after(*args: str) -> "str | None":
+        lab.winnow("run", *args, *NO_PAGE)
+        return lab.json("show", "paper")["tags"].get("winnow.matrix.mixed")
+
+    flat = ("--set", "matrix.method=flat")
+    equal(mixed_after(write(lab, "a, b")), None)
+    equal(mixed_after(write(lab, "a, b"), *flat, "--set", "run.parallel=1"), None)
+    equal(mixed_after(write(lab, "a, b", depth=3), *flat), "params.depth")
+    equal(mixed_after(write(lab, "a, b", seeds=[1]), *flat), "repeats.seeds")
+    equal(mixed_after(write(lab, "a, b")), "")
 
 
 def rows_run_side_by_side(lab: Lab) -> None:
@@ -229,4 +267,5 @@ def cells_that_share_a_file_get_a_warning(lab: Lab) -> None:
 main(only_what_is_missing_runs, failed_cells_run_again, cells_equal_single_sweeps,
      a_detached_matrix_keeps_its_pool, a_submitted_matrix_is_stopped_and_resumed,
      cells_that_share_a_file_get_a_warning, changed_code_and_data, cells_follow_their_programs,
+     cells_follow_their_config_values, mixed_settings_are_recorded,
      a_label_replaces_a_passed_value, rows_run_side_by_side, unfinished_cells_wait_for_their_turn)

@@ -137,6 +137,8 @@ static void test_mistakes(void **state)
     AUTO_FREE char *text = mem_strdup("matrix: {data: [a]}");
     struct err err = { 0 };
     assert_code(spec_override_apply(&text, "matrix.dta=[a]", &err), ERR_INVALID);
+    assert_code(spec_override_apply(&text, "matrix.data=b", &err), ERR_INVALID);
+    assert_non_null(strstr(err.msg, "--set 'matrix.data=[a, b]'"));
 }
 
 static void test_stable_texts(void **state)
