@@ -59,6 +59,21 @@ static json_t *find_parent(const struct where *where, const char *name)
     return is_found ? mem_take(&parent) : NULL;
 }
 
+static enum err_code
+read_mixed_tag(struct matrix_start *start, struct look *look, struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with("run_id", json_text(start->parent, "id"));
+    AUTO_JSON json_t *response = NULL;
+    enum err_code code = look_track(look, EP_RUN_GET, args, &response, err);
+    const json_t *data = json_object_get(json_object_get(response, "run"), "data");
+    const json_t *tags = json_object_get(data, "tags");
+    for (size_t i = 0; i < json_array_size(tags); i++) {
+        start->was_mixed |=
+            strcmp(json_text(json_array_get(tags, i), "key"), TAG_MATRIX_MIXED) == 0;
+    }
+    return code;
+}
+
 /* Adds "text", "project" and "current" to each row. */
 static enum err_code
 read_stored(struct matrix_start *start, const struct where *where, struct err *err)
@@ -92,7 +107,7 @@ read_stored(struct matrix_start *start, const struct where *where, struct err *e
                           && !json_flag(row, "removed"));
         json_put_bool(seen, json_text(row, "cell"), true);
     }
-    return ERR_OK;
+    return read_mixed_tag(start, look, err);
 }
 
 /* False if the rest of the file needs its own wording, as when `forbid` uses a constant
@@ -420,8 +435,7 @@ static void put_mixed_tag(const struct matrix_start *start, json_t *tags)
             }
         }
     }
-    if (keys.len > 0
-        || json_str(json_object_get(start->parent, "tags"), TAG_MATRIX_MIXED) != NULL) {
+    if (keys.len > 0 || start->was_mixed) {
         json_put_str(tags, TAG_MATRIX_MIXED, strbuf_cstr(&keys));
     }
 }

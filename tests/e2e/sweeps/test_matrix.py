@@ -129,7 +129,8 @@ matrix: {{method: [a], {axis}}}
 def mixed_settings_are_recorded(lab: Lab) -> None:
     def mixed_after(*args: str) -> "str | None":
         lab.winnow("run", *args, *NO_PAGE)
-        return lab.json("show", "paper")["tags"].get("winnow.matrix.mixed")
+        parent, = (run for run in lab.json("runs") if "winnow.matrix" in run["tags"])
+        return parent["tags"].get("winnow.matrix.mixed")
 
     flat = ("--set", "matrix.method=flat")
     equal(mixed_after(write(lab, "a, b")), None)
