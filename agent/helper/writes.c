@@ -223,6 +223,7 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
 static bool is_disposable(const char *real, char *buffer)
 {
     const char *original = getenv("WINNOW_ORIGINAL");
+    original = original != NULL ? original : "";
     size_t common = 0; /* the project itself may be below a hidden directory */
     for (size_t i = 0; real[i] != '\0' && (real[i] == original[i] || real[i] == '/');
          i++) {

@@ -3,8 +3,10 @@
 #include "core/spec/cell_identity.h"
 
 #include <math.h>
+#include <stdlib.h>
 
 #include "base/json_reader.h"
+#include "base/text.h"
 #include "core/spec/command_internal.h"
 #include "core/spec/expr.h"
 #include "core/spec/input_spec.h"
@@ -156,10 +158,20 @@ char *cell_identity(const struct sweep_spec *spec)
 char *cell_identity_with_config(const struct sweep_spec *spec, const char *digest)
 {
     AUTO_JSON json_t *parts = collect_parts(spec, NULL, digest);
-    size_t len = json_dumpb(parts, NULL, 0, JSON_SORT_KEYS);
-    char *text = mem_alloc(len + 1);
-    json_dumpb(parts, text, len, JSON_SORT_KEYS);
-    return text;
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_FREE const char **keys =
+        mem_alloc_array(json_object_size(parts), sizeof *keys);
+    size_t len = 0;
+    for (void *at = json_object_iter(parts); at != NULL;
+         at = json_object_iter_next(parts, at)) {
+        keys[len++] = json_object_iter_key(at);
+    }
+    qsort(keys, len, sizeof *keys, compare_texts);
+    for (size_t i = 0; i < len; i++) {
+        json_emit_str(str_from(keys[i]), &text);
+        json_emit(json_object_get(parts, keys[i]), &text, false);
+    }
+    return strbuf_take(&text);
 }
 
 char *cell_difference(const struct sweep_spec *was, const struct sweep_spec *now)

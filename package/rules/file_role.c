@@ -5,8 +5,8 @@
 #include "base/base.h"
 
 static const char *const extensions[ROLE_OTHER] = {
-    [ROLE_CODE] = ".py .pyx .sh .bash .R .r .jl .m .lua .pl .rb .js .ts .jar .so "
-                  ".ipynb .c .cc .cpp .cu .cuh .h .hpp .go .rs",
+    [ROLE_CODE] = (".py .pyx .sh .bash .R .r .jl .m .lua .pl .rb .js .ts .jar .so "
+                   ".ipynb .c .cc .cpp .cu .cuh .h .hpp .go .rs"),
     [ROLE_CONFIG] = ".yaml .yml .json .toml .ini .cfg .conf .gin",
     [ROLE_DATABASE] = ".db .mdb .sqlite .sqlite3 .db-wal .db-shm .db-journal",
     [ROLE_LOG] = ".log .out .err",
