@@ -182,6 +182,9 @@ apply_match(struct matrix_start *start, size_t index, json_t *same, json_t *outd
     if (row != NULL) {
         take_stored(start, index, row, row == same);
     }
+    if (outdated != NULL) {
+        json_put_bool(outdated, "has_successor", true);
+    }
     bool displaces = row != outdated && is_held(outdated);
     if (displaces || decide_cell(start, index) == FILE_REFUSE) {
         const char *name = json_text(displaces ? outdated : row, "name");
@@ -350,7 +353,8 @@ static size_t count_leaving(const struct matrix_start *start)
     size_t count = 0;
     for (size_t i = 0; i < json_array_size(start->stored); i++) {
         const json_t *row = json_array_get(start->stored, i);
-        count += json_flag(row, "current") && !json_flag(row, "taken");
+        count += json_flag(row, "current") && !json_flag(row, "taken")
+                 && !json_flag(row, "has_successor");
     }
     return count;
 }

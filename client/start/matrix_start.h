@@ -25,8 +25,8 @@ struct matrix_start {
     const struct cell_start *first; /* of the selected cells */
     uint64_t trials;                /* of the selected cells; 0: not known */
     json_t *parent;                 /* as `show` gives it; NULL: the matrix is new */
-    /* The rows of its cells. "current" marks those in the table, and "taken" those that
-     * a cell of the file refers to. */
+    /* The rows of its cells. "current" marks those in the table, "taken" those that a
+     * cell of the file refers to, and "has_successor" those whose label stays. */
     json_t *stored;
     enum file_wish wish; /* or the user's answer */
     bool by_label;       /* the coordinator is too old to relabel cells */
