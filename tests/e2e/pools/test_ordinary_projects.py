@@ -196,9 +196,13 @@ open("notes.txt", "a").write("changed")"""
     equal(files(lab), {x: ["plot.png"] for x in (4, 1, 3)})
     assert "reproduce" not in lab.winnow("best", "s").err
 
+
+def test_a_model_takes_most_of_the_quota(lab):
+    site = Site(lab.path("site")).build()
     write_project(lab, "p", f"{PYTHON} train.py", "factor = 1\nopen('big', 'w').write('y' * 40000)")
-    printed = run(lab, "p", "--new", "--artifact-quota", "64KiB", site=site)
+    printed = run(lab, "p", "--artifact-quota", "64KiB", site=site)
     equal(values(lab), {4: 4, 1: 1, 3: 3})
+    assert "used up" not in printed, printed
     equal(lab.winnow("artifacts", "s/best", "winnow-files/big", "--to", "-").out, "y" * 40000,
           printed)
 
@@ -396,7 +400,7 @@ def test_copies_keep_the_group(lab):
 TESTS = (*map(the_same_everywhere, PROJECTS), test_which_files_are_kept, test_large_ignored_data,
          test_ignored_models_of_an_earlier_run, test_local_trials_keep_files_on_request,
          test_files_beside_the_project, test_shell_script_below_the_top,
-         test_checkpoints_are_not_copied,
+         test_checkpoints_are_not_copied, test_a_model_takes_most_of_the_quota,
          test_which_checkpoints_are_kept,
          test_checkpoints_with_large_or_invalid_files, test_git_ignores_the_home,
          test_workflow_with_a_link, test_copies_keep_the_group)
