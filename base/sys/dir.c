@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* dir.c – iterates over the entries of a directory. */
-#define _DEFAULT_SOURCE /* for d_type */
+#define _GNU_SOURCE /* for d_type */
 #include "base/sys/dir.h"
 
 #include <dirent.h>
