@@ -31,6 +31,8 @@
 /* A run refers to a file before its sender is told that the file exists. With this
  * mutex, a collection either sees that reference or removes the file first. */
 static pthread_mutex_t collecting = PTHREAD_MUTEX_INITIALIZER;
+/* A file that is renamed during a count could be missed or counted twice. */
+static pthread_rwlock_t counting = PTHREAD_RWLOCK_INITIALIZER;
 
 char *artifact_files_dir(const char *home)
 {
@@ -143,6 +145,7 @@ uint64_t artifact_files_tidy(const char *home,
     if (lock >= 0) {
         offloaded_each(home, collect_offloaded, gc);
     }
+    pthread_rwlock_rdlock(&counting);
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {
         if (strlen(dir.name) == 2 && dir.name[0] != '.') {
@@ -150,7 +153,19 @@ uint64_t artifact_files_tidy(const char *home,
             bytes += tidy_folder(folder, gc, skip);
         }
     }
+    pthread_rwlock_unlock(&counting);
     return bytes;
+}
+
+enum err_code artifact_files_rename(const char *dir,
+                                    const char *path,
+                                    const struct blob_hash *hash,
+                                    struct err *err)
+{
+    pthread_rwlock_wrlock(&counting);
+    enum err_code code = blob_keep_file(dir, path, hash, err);
+    pthread_rwlock_unlock(&counting);
+    return code;
 }
 
 void artifact_files_refuse(const char *dir,

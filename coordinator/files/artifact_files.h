@@ -40,6 +40,11 @@ struct artifact_collection {
 uint64_t artifact_files_tidy(const char *home,
                              struct artifact_collection *gc,
                              const struct blob_hashes *skip);
+/* Gives a file in `dir` the name of its real hash. */
+enum err_code artifact_files_rename(const char *dir,
+                                    const char *path,
+                                    const struct blob_hash *hash,
+                                    struct err *err) MUST_USE;
 
 /* The whole file is kept: here, or in the home's bucket. */
 bool artifact_files_have(const char *home, const struct blob_hash *hash);

@@ -105,7 +105,7 @@ static void run_rename(uv_work_t *work)
     bool wanted = true;
     if (artifact_files_have(home, &self->hash)) {
         unlink(path);
-    } else if (blob_keep_file(self->dir, path, &self->hash, &self->err) == ERR_OK
+    } else if (artifact_files_rename(self->dir, path, &self->hash, &self->err) == ERR_OK
                && store_artifact_wanted(self->reader, self->hash.hex, &wanted, NULL)
                       == ERR_OK
                && !wanted) {

@@ -41,6 +41,7 @@ struct staging {
     uint64_t changes, scanning, scanned; /* how many there were, and which scans saw */
     struct ev_files admitted;            /* the newest file */
     struct map_u64 unended;              /* attempts that have reported staged files */
+    VEC(struct upload_offer) postponed;  /* until a file has been hashed */
     void (*closed)(void *coordinator);
 };
 
@@ -209,7 +210,17 @@ static void step_engine(struct staging *self, struct ev_files files)
     }
 }
 
-void staging_on_trial_file(void *coordinator,
+static void offer_after_commit(struct coordinator *c, struct upload_offer offer)
+{
+    struct effect effect = { .kind = FX_OFFER,
+                             .after_commit = true,
+                             .peer = offer.peer,
+                             .as.offer.size = offer.size };
+    memcpy(effect.as.offer.hash, offer.hash.hex, sizeof offer.hash.hex);
+    vec_push(&c->effects.list, effect);
+}
+
+bool staging_on_trial_file(void *coordinator,
                            const struct upload_offer *offer,
                            const struct ev_files *files)
 {
@@ -217,18 +228,18 @@ void staging_on_trial_file(void *coordinator,
     if (files->shortage == 0 && files->refusal == NULL) {
         c->staging->admitted = *files;
         note_change(c->staging);
-
-        return;
+        return false;
+    }
+    /* Only stored files give way, and the worst may be those that are being hashed. */
+    if (files->shortage > 0 && !hasher_is_idle(c->hasher)) {
+        vec_push(&c->staging->postponed, *offer);
+        return false;
     }
     step_engine(c->staging, *files);
     if (files->shortage > 0) {
-        struct effect effect = { .kind = FX_OFFER,
-                                 .after_commit = true,
-                                 .peer = offer->peer,
-                                 .as.offer.size = offer->size };
-        memcpy(effect.as.offer.hash, offer->hash.hex, sizeof offer->hash.hex);
-        vec_push(&c->effects.list, effect);
+        offer_after_commit(c, *offer);
     }
+    return files->shortage > 0;
 }
 
 void staging_hashed(struct staging *self, const struct ev_files *files)
@@ -244,6 +255,9 @@ void staging_hashed(struct staging *self, const struct ev_files *files)
         stored.is_on_home_disk = is_known && self->admitted.is_on_home_disk;
         stored.disk_free = self->c->offloader != NULL ? UINT64_MAX : stored.disk_free;
         step_engine(self, stored);
+    }
+    while (self->postponed.len > 0) {
+        offer_after_commit(self->c, vec_pop(&self->postponed));
     }
 }
 
@@ -320,6 +334,7 @@ static void on_closed(uv_handle_t *timer)
     AUTO_FREE struct staging *self = timer->data;
     scan_fini(&self->last);
     map_u64_fini(&self->unended);
+    vec_fini(&self->postponed);
     self->closed(self->c);
 }
 

@@ -28,7 +28,7 @@ void staging_committed(struct staging *self);
  */
 void staging_hashed(struct staging *self, const struct ev_files *files);
 /* See uploads_config. */
-void staging_on_trial_file(void *coordinator,
+bool staging_on_trial_file(void *coordinator,
                            const struct upload_offer *offer,
                            const struct ev_files *files);
 /* Adds `storing` to a response if the command should wait for its sweeps' files. */

@@ -159,7 +159,6 @@ static void upload_refuse(struct upload *upload, const struct err *err)
 {
     struct uploads *uploads = upload->owner;
     if (upload->outcome.files.shortage > 0) {
-        map_str_set(&uploads->making_room, str_from(upload->hash.hex), uploads);
         upload_close(upload);
         return;
     }
@@ -440,7 +439,9 @@ static void upload_ran(uv_work_t *work, int status)
     if (outcome.files.run != 0 && !uploads->cancelled
         && uploads->config.trial_file != NULL) {
         const struct upload_offer offer = { upload->peer, upload->hash, upload->size };
-        uploads->config.trial_file(uploads->config.ctx, &offer, &outcome.files);
+        if (uploads->config.trial_file(uploads->config.ctx, &offer, &outcome.files)) {
+            map_str_set(&uploads->making_room, str_from(upload->hash.hex), uploads);
+        }
     }
     if (uploads->cancelled) {
         upload_close(upload);

@@ -61,9 +61,9 @@ struct uploads_config {
     /* A file that was refused for lack of room, once until there is some again. */
     void (*no_room)(void *ctx, const char *why);
     /* May be NULL. A trial's file lacks space, or one with a provisional hash was
-     * accepted. After a shortage the peer gets no answer: make room, and repeat its
-     * offer. */
-    void (*trial_file)(void *ctx,
+     * accepted. After a shortage the peer gets no answer: repeat its offer. Returns
+     * whether room is being made, after which the file must fit or is refused. */
+    bool (*trial_file)(void *ctx,
                        const struct upload_offer *offer,
                        const struct ev_files *files);
     /* After uploads_cancel, when something on the pool has ended. */

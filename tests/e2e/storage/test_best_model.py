@@ -120,6 +120,12 @@ def test_quota_frees_the_worst_first(lab: Lab) -> None:
     check_stored(lab, MODEL)
 
 
+def test_quota_while_worse_models_are_being_hashed(lab: Lab) -> None:
+    write_sweep(lab, {"model.pt": 100 * MIB}, (2, 3, 1))
+    result = lab.winnow(*RUN, "--artifact-quota", "250MiB")
+    equal(kept(lab), {1: {"model.pt"}, 2: {"model.pt"}}, result)
+
+
 def test_refused_files_survive_gc_and_are_stored_later(lab: Lab) -> None:
     write_sweep(lab, MODEL, (1,))
     result = lab.winnow(*RUN, "--artifact-quota", "1MiB")
