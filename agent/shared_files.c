@@ -12,6 +12,7 @@
 #include "base/sys/fsx.h"
 #include "core/work_files.h"
 #include "package/package.h"
+#include "package/rules/file_rules.h"
 #include "package/show.h"
 
 static bool runs_optuna_script(const struct trial *trial)
@@ -282,6 +283,15 @@ void shared_files_report(struct trial *trial,
     }
 }
 
+static bool
+read_note(const struct trial *trial, const char *name, char real[PATH_BYTES_MAX + 1])
+{
+    AUTO_FREE char *note = mem_printf("%s%s", trial->scratch->dir, name);
+    ssize_t len = readlink(note, real, PATH_BYTES_MAX);
+    real[len > 0 ? len : 0] = '\0';
+    return len > 0;
+}
+
 void shared_files_check_copy(struct trial *trial)
 {
     const char *too_large = work_copy_too_large(trial->project);
@@ -293,10 +303,22 @@ void shared_files_check_copy(struct trial *trial)
             show_path(too_large).text, DATASET_ENTRIES_MAX);
         trial_set_tag(trial, TAG_FILES_LINKED, text);
     }
-    AUTO_FREE char *note = mem_printf("%s" REPLACED_NOTE, trial->scratch->dir);
-    char real[PATH_BYTES_MAX + 1] = "";
-    if (!stamp_holds(AT_FDCWD, trial->scratch->dir, &trial->scratch->dir_stamp)
-        && readlink(note, real, sizeof real - 1) > 0) {
+    if (stamp_holds(AT_FDCWD, trial->scratch->dir, &trial->scratch->dir_stamp)) {
+        return;
+    }
+    char real[PATH_BYTES_MAX + 1];
+    struct stat status;
+    if (read_note(trial, UPDATED_NOTE, real)
+        && file_role_of(real, false) != ROLE_DATABASE && stat(real, &status) == 0
+        && status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / NS_PER_MS
+               >= trial->sweep->created_ms) {
+        AUTO_FREE char *text = mem_printf(
+            "a trial changed your file '%s' in place, and the other trials see that; "
+            "add its path to project.writes to give each trial a copy",
+            show_path(text_base_name(real)).text);
+        trial_set_tag(trial, TAG_FILES_SHARED, text);
+    }
+    if (read_note(trial, REPLACED_NOTE, real)) {
         AUTO_FREE char *text = mem_printf(
             "a trial replaced or removed your file '%s', which is outside its working "
             "copy; the earlier content of such files is kept below '%s" REPLACED_DIR

@@ -26,6 +26,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
+#include <sys/vfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -33,8 +34,11 @@
 extern FILE *libc_fopen(const char *, const char *) __asm__("_IO_fopen")
     __attribute__((weak));
 
-/* Large data is often opened for update and only read. */
-#define UPDATE_KEPT_MAX (64L * 1024 * 1024)
+/* Large data is often opened for update and only read, so it is copied only if that
+ * takes seconds and a small part of the free space. */
+#define UPDATE_ALWAYS_COPIED (64L << 20)
+#define UPDATE_COPIED_MAX    (4L << 30)
+#define FREE_SPACE_PARTS     10
 /* Path buffers take stack space only when they are needed. */
 #define NOINLINE __attribute__((noinline))
 
@@ -107,6 +111,14 @@ static const char *below(const char *real, const char *variable, char *buffer)
 
 /* ---- before a change ---- */
 
+static bool is_copied_for_update(const char *real, off_t size)
+{
+    struct statfs disk;
+    return size <= UPDATE_ALWAYS_COPIED
+           || (size <= UPDATE_COPIED_MAX && syscall(SYS_statfs, real, &disk) == 0
+               && size <= (off_t)disk.f_bavail * disk.f_bsize / FREE_SPACE_PARTS);
+}
+
 /* The program must not replace a file that could not be saved. */
 static void exit_if_full(const char *path)
 {
@@ -137,6 +149,7 @@ copy_beside(const char *from, const char *to, const struct stat *status, char *p
     do {
         sent = syscall(SYS_sendfile, out, in, NULL, status->st_size);
     } while (sent > 0 || (sent < 0 && errno == EINTR));
+    fchmod(out, status->st_mode & 0777);
     futimens(out, (struct timespec[]){ status->st_atim, status->st_mtim });
     close(in);
     if (close(out) != 0 || sent < 0) {
@@ -158,7 +171,7 @@ static NOINLINE bool
 keep(const char *real, const struct stat *status, enum writes_action action, char *kept)
 {
     char part[PATH_MAX];
-    if ((action == WRITES_UPDATE && status->st_size > UPDATE_KEPT_MAX)
+    if ((action == WRITES_UPDATE && !is_copied_for_update(real, status->st_size))
         || access(kept, F_OK) == 0) {
         return false;
     }
@@ -211,7 +224,7 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
         (resolve(dir, path, 0, real) && is_link_to_original(real, &status, buffer))
         || (truncates && resolve(dir, path, O_NOFOLLOW, real)
             && is_link_to_original(real, &status, buffer));
-    if (!is_link || status.st_size > UPDATE_KEPT_MAX
+    if (!is_link || !is_copied_for_update(real, status.st_size)
         || !copy_beside(real, real, &status, buffer)) {
         return false;
     }
@@ -257,6 +270,15 @@ static NOINLINE void keep_users_file(int dir,
     }
 }
 
+static NOINLINE void note_shared_update(int dir, const char *path)
+{
+    char real[PATH_MAX];
+    char note[PATH_MAX];
+    if (resolve(dir, path, 0, real) && join(note, getenv("WINNOW_TMP"), UPDATED_NOTE)) {
+        syscall(SYS_symlinkat, real, AT_FDCWD, note);
+    }
+}
+
 static bool predates_sweep(const struct stat *status)
 {
     long created_ms =
@@ -281,6 +303,10 @@ static void isolate(int dir, const char *path, int flags, enum writes_action act
         || !S_ISREG(status.st_mode)
         || (opens && is_link && separate_link(dir, path, status, action))) {
         return;
+    }
+    if (is_link && action == WRITES_UPDATE && !(flags & O_APPEND)
+        && predates_sweep(&status)) {
+        note_shared_update(dir, path);
     }
     bool loses_content = action == WRITES_TRUNCATE || action == WRITES_UNLINK
                          || action == WRITES_RENAME_TO;

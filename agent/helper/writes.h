@@ -27,5 +27,7 @@ enum writes_action {
 #define SWEEP_TIME_VARIABLE "WINNOW_SWEEP_TIME"
 #define REPLACED_DIR        "/.winnow/replaced/"
 #define REPLACED_NOTE       "/.replaced"
+/* The same for a linked file that it opened for update without getting a copy. */
+#define UPDATED_NOTE "/.updated"
 
 #endif

@@ -57,13 +57,23 @@ static char *full_path(const struct work_copy *copy, const char *path)
     return path[0] != '\0' ? fsx_path_join(copy->dir, path) : mem_strdup(copy->dir);
 }
 
+/* A file that a program opened for update and only read need not be copied again. */
+static bool is_link_or_equal_copy(const struct stat *file, const struct stat *link)
+{
+    bool is_equal = file->st_size == link->st_size
+                    && file->st_mtim.tv_sec == link->st_mtim.tv_sec
+                    && file->st_mtim.tv_nsec == link->st_mtim.tv_nsec;
+    return file->st_mode == link->st_mode
+           && (file->st_ino == link->st_ino
+               || (is_equal && S_ISREG(file->st_mode) && file->st_nlink == 1));
+}
+
 static bool is_intact(const struct work_copy *copy, const struct copy_entry *entry)
 {
     AUTO_FREE char *path = full_path(copy, entry->path);
     struct stat now;
     if (entry->kind == COPY_HARD_LINK) { /* each further link changes its ctime */
-        return lstat(path, &now) == 0 && now.st_ino == entry->stamp.was.st_ino
-               && now.st_mode == entry->stamp.was.st_mode;
+        return lstat(path, &now) == 0 && is_link_or_equal_copy(&now, &entry->stamp.was);
     }
     return stamp_holds(AT_FDCWD, path, &entry->stamp);
 }

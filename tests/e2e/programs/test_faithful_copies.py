@@ -90,6 +90,21 @@ def replaced_file_is_kept_once(lab):
     equal(printed.count(backup), 1, printed)
 
 
+def large_file_is_updated_in_place(lab):
+    top = Path(lab.path("update"))
+    top.mkdir()
+    shell("echo old | tee large huge; truncate -s 65M large; truncate -s 5G huge;"
+          "touch -d 2020-01-01 large huge", top)
+    printed = run(lab, top, f": <>huge; head -n 1 <>large >>{top}.seen;"
+                  f"stat -c %z large >>{top}.times; [ $1 != 1 ] || echo new 1<>large", 3)
+    equal(lab.lines("update.seen"), ["old"] * 3)
+    equal(len(set(lab.lines("update.times"))), 2, "copies")
+    equal(shell("head -n 1 large", top), b"old\n")
+    assert "in place" not in printed, printed
+    printed = run(lab, top, "echo new 1<>huge", 2, name="huge")
+    equal(printed.count("changed your file 'huge' in place"), 1, printed)
+
+
 def cells_share_a_prepared_dataset(lab):
     top = Path(lab.path("cells"))
     (top / "data").mkdir(parents=True)
@@ -113,4 +128,4 @@ def reproduction_is_isolated_too(lab):
 
 
 main(random_trees_equal_their_copies, replaced_file_is_kept_once, cells_share_a_prepared_dataset,
-     reproduction_is_isolated_too)
+     large_file_is_updated_in_place, reproduction_is_isolated_too)
