@@ -11,12 +11,14 @@
 #include <sys/stat.h>
 
 #include "agent/agent_internal.h"
-#include "agent/prepare/code_files.h"
+#include "agent/prepare/code_use.h"
 #include "base/json_reader.h"
 #include "base/limits.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "base/yaml.h"
 #include "core/project_tags.h"
+#include "core/spec/spec_set.h"
 #include "package/data_hash.h"
 #include "package/show.h"
 
@@ -28,7 +30,7 @@ struct code_file {
     struct file_stamp stamp;
     struct blob_hash hash;           /* empty: the file is gone */
     uint64_t changed, suspect_since; /* numbers of scans; 0: it is no suspect */
-    bool is_output;
+    bool is_used, is_output;
 };
 
 struct code_watch {
@@ -40,6 +42,7 @@ struct code_watch {
     json_t *sent;         /* its keys are a sweep's id and a digest */
     pthread_mutex_t lock; /* for the rest */
     code_paths paths;
+    struct code_use use;
     struct code_file *files; /* one for each path */
     struct trial_code latest;
     struct mono next_scan;
@@ -64,8 +67,9 @@ static void set_files(struct trial_code *code, json_t *owned_files)
 
 static bool may_be_output(const struct code_watch *watch, size_t i)
 {
-    return !watch->files[i].is_output
-           && file_role_of(watch->paths.ptr[i], false) == ROLE_CONFIG;
+    const char *path = watch->paths.ptr[i];
+    return watch->files[i].is_used && !watch->files[i].is_output
+           && (file_role_of(path, false) == ROLE_CONFIG || file_is_text_input(path));
 }
 
 static void update_latest(struct code_watch *watch)
@@ -74,6 +78,9 @@ static void update_latest(struct code_watch *watch)
     watch->latest.needs_check = false;
     for (size_t i = 0; i < watch->paths.len; i++) {
         const struct code_file *file = &watch->files[i];
+        if (!file->is_used) {
+            continue;
+        }
         json_put_str(files, show_path(watch->paths.ptr[i]).text,
                      file->is_output ? CODE_HASH_OUTPUT : file->hash.hex);
         watch->latest.needs_check |=
@@ -83,34 +90,73 @@ static void update_latest(struct code_watch *watch)
     set_files(&watch->latest, files);
 }
 
+/* Comments and layout do not count in a YAML or JSON file, except for Hydra's header.
+ */
+static void
+read_file(struct code_watch *watch, const char *path, struct blob_hash *hash)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_FILE_BYTES_MAX);
+    AUTO_YAML struct yaml_node *root = NULL;
+    bool is_read = fsx_read_file(path, &text, NULL) == ERR_OK;
+    if (is_read && file_role_of(path, false) == ROLE_CONFIG
+        && strstr(strbuf_cstr(&text), "@package") == NULL
+        && yaml_parse_aliases(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
+        && root->kind == YAML_MAP) {
+        strbuf_reset(&text);
+        spec_print_flow(root, &text);
+    }
+    if (!file_is_text_input(path)) {
+        code_use_add_text(&watch->use, strbuf_str(&text));
+    }
+    blob_of_bytes(strbuf_cstr(&text), text.len, hash);
+    hash->hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
+}
+
+/* Returns the nanoseconds that the call of stat took. */
+static int64_t scan_file(struct code_watch *watch, size_t i)
+{
+    struct code_file *file = &watch->files[i];
+    AUTO_FREE char *path = fsx_path_join(watch->root, watch->paths.ptr[i]);
+    struct stat status;
+    struct mono begun = clock_mono();
+    struct file_stamp stamp =
+        stat(path, &status) == 0 ? file_stamp_of(&status) : (struct file_stamp){ 0 };
+    int64_t stat_ns = clock_mono().ns - begun.ns;
+    if (!file->is_output && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
+        read_file(watch, path, &file->hash);
+        file->stamp = stamp;
+        file->changed = watch->latest.scan;
+        if (watch->is_in_place && file->suspect_since == 0 && may_be_output(watch, i)) {
+            file->suspect_since = file->changed;
+        }
+    }
+    return stat_ns;
+}
+
+/* Each file that is read may name further ones. */
+static void add_used_files(struct code_watch *watch)
+{
+    for (bool found = true; found;) {
+        found = false;
+        for (size_t i = 0; i < watch->paths.len; i++) {
+            if (!watch->files[i].is_used
+                && code_use_covers(&watch->use, watch->paths.ptr[i])) {
+                scan_file(watch, i);
+                watch->files[i].is_used = found = true;
+            }
+        }
+    }
+}
+
 static void scan(struct code_watch *watch)
 {
-    uint64_t number = ++watch->latest.scan;
     int64_t stat_ns = 0;
-    if (number == 1) {
+    if (++watch->latest.scan == 1) {
         watch->paths = code_files_find(watch->root);
         watch->files = mem_alloc_array(watch->paths.len + 1, sizeof *watch->files);
     }
     for (size_t i = 0; i < watch->paths.len; i++) {
-        struct code_file *file = &watch->files[i];
-        AUTO_FREE char *path = fsx_path_join(watch->root, watch->paths.ptr[i]);
-        struct stat status;
-        struct mono begun = clock_mono();
-        struct file_stamp stamp = stat(path, &status) == 0 ? file_stamp_of(&status)
-                                                           : (struct file_stamp){ 0 };
-        stat_ns += clock_mono().ns - begun.ns;
-        if (file->is_output || memcmp(&stamp, &file->stamp, sizeof stamp) == 0) {
-            continue;
-        }
-        uint64_t size = 0;
-        bool is_read = blob_of_file(path, &file->hash, &size, NULL) == ERR_OK;
-        file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
-        file->stamp = stamp;
-        file->changed = number;
-        if (number > 1 && watch->is_in_place && file->suspect_since == 0
-            && may_be_output(watch, i)) {
-            file->suspect_since = number;
-        }
+        stat_ns += watch->files[i].is_used ? scan_file(watch, i) : 0;
     }
     watch->next_scan = mono_add_ms(
         clock_mono(), SCAN_INTERVAL_MS_MIN + stat_ns * SCAN_PAUSE_FACTOR / NS_PER_MS);
@@ -122,22 +168,35 @@ static bool is_due(const struct code_watch *watch)
            || (!watch->is_package && clock_mono().ns >= watch->next_scan.ns);
 }
 
+static bool is_current(const struct trial_code *code)
+{
+    return !is_due(code->watch)
+           && code_use_has_sweep(&code->watch->use, code->sweep_text);
+}
+
 static void take_latest(struct trial_code *code)
 {
+    const char *sweep_text = code->sweep_text;
     json_decref(code->files);
     *code = code->watch->latest;
+    code->sweep_text = sweep_text;
     json_incref(code->files);
 }
 
 void trial_code_read(struct trial_code *code)
 {
-    pthread_mutex_lock(&code->watch->lock);
-    if (is_due(code->watch)) {
-        scan(code->watch);
-        update_latest(code->watch);
+    struct code_watch *watch = code->watch;
+    pthread_mutex_lock(&watch->lock);
+    if (!is_current(code)) {
+        if (is_due(watch)) {
+            scan(watch);
+        }
+        code_use_add_sweep(&watch->use, code->sweep_text, &watch->paths);
+        add_used_files(watch);
+        update_latest(watch);
     }
     take_latest(code);
-    pthread_mutex_unlock(&code->watch->lock);
+    pthread_mutex_unlock(&watch->lock);
 }
 
 void trial_code_check(struct trial_code *code,
@@ -175,6 +234,7 @@ void trial_code_check(struct trial_code *code,
 static void watch_destroy(struct code_watch *watch)
 {
     pthread_mutex_destroy(&watch->lock);
+    code_use_fini(&watch->use);
     vec_destroy_all(&watch->paths, mem_free);
     json_decref(watch->latest.files);
     json_decref(watch->sent);
@@ -221,9 +281,10 @@ bool trial_code_begin(struct trial *trial)
 {
     struct code_watch *watch = watch_for(trial);
     trial->code.watch = watch;
+    trial->code.sweep_text = trial->sweep->spec->text;
     watch->users++;
     if (pthread_mutex_trylock(&watch->lock) == 0) {
-        if (!is_due(watch)) {
+        if (is_current(&trial->code)) {
             take_latest(&trial->code);
         }
         pthread_mutex_unlock(&watch->lock);

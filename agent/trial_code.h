@@ -15,6 +15,7 @@ void code_watches_fini(code_watches *watches);
 
 struct trial_code {
     struct code_watch *watch;
+    const char *sweep_text;
     json_t *files; /* hashes by path; shared, so never modified */
     uint64_t digest;
     uint64_t scan;    /* the number of the scan that found them */

@@ -9,12 +9,12 @@
 #include "base/yaml.h"
 #include "package/package.h"
 
-#define FILES_MAX   2000
-#define ENTRIES_MAX 10000
+#define FILES_MAX      2000
+#define ENTRIES_MAX    10000
+#define TEXT_FILES_MAX 100 /* more are probably labels */
 /* A subdirectory with more entries, or a larger file, is taken for data. */
 #define DIRECTORY_ENTRIES_MAX 500
 #define CONFIG_FILE_BYTES_MAX (1 << 20)
-#define CODE_FILE_BYTES_MAX   (64 << 20)
 
 bool file_is_sweep_file(const char *path)
 {
@@ -36,15 +36,16 @@ static bool has_result_name(const char *path)
     AUTO_FREE char *word = mem_strndup(name, strcspn(name, "._-"));
     return str_list_has(STR_LIT("out output outputs results runs logs checkpoints"),
                         ' ', top)
-           || (str_ends(str_from(name), STR_LIT(".json"))
-               && str_list_has(STR_LIT("best result results metrics scores history"),
-                               ' ', word));
+           || ((str_ends(str_from(name), STR_LIT(".json")) || file_is_text_input(name))
+               && str_list_has(
+                   STR_LIT("best result results metrics scores history log out"), ' ',
+                   word));
 }
 
 static bool is_versioned(const char *full, const char *path, const struct stat *status)
 {
     enum file_role role = file_role_of(path, (status->st_mode & S_IXUSR) != 0);
-    if (role == ROLE_CONFIG) {
+    if (role == ROLE_CONFIG || file_is_text_input(path)) {
         return status->st_size <= CONFIG_FILE_BYTES_MAX && !has_result_name(path)
                && !file_is_sweep_file(full);
     }
@@ -61,9 +62,11 @@ static size_t add_entries(const char *full, const char *path, code_paths *queue)
     AUTO_DIR struct dir dir = dir_open(full);
     for (; count < limit && dir_next(&dir); count++) {
         const char *name = dir.name;
+        AUTO_FREE char *entry = fsx_path_join(path, name);
         if (!directory_is_tool_output(name)
-            && (!S_ISREG(dir_type(&dir)) || file_role_of(name, true) <= ROLE_CONFIG)) {
-            vec_push(queue, fsx_path_join(path, name));
+            && (!S_ISREG(dir_type(&dir)) || file_role_of(name, true) <= ROLE_CONFIG
+                || file_is_text_input(entry))) {
+            vec_push(queue, mem_take(&entry));
         }
     }
 
@@ -77,9 +80,13 @@ code_paths code_files_find(const char *root)
 {
     code_paths queue = { 0 };
     code_paths found = { 0 };
+    size_t text_files = 0;
     size_t entries = add_entries(root, "", &queue);
     for (size_t i = 0; i < queue.len && found.len < FILES_MAX; i++) {
         const char *path = queue.ptr[i];
+        if (file_is_text_input(path) && ++text_files > TEXT_FILES_MAX) {
+            continue;
+        }
         AUTO_FREE char *full = fsx_path_join(root, path);
         struct stat status;
         if (lstat(full, &status) == 0 && S_ISDIR(status.st_mode)) {

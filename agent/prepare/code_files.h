@@ -6,10 +6,12 @@
 
 #include "base/base.h"
 
+#define CODE_FILE_BYTES_MAX (64 << 20)
+
 typedef VEC(char *) code_paths;
 
-/* Its code and config files, relative to `root`; owned. Of a very large project, those
- * nearest to the top. */
+/* Its code, config and small text files, relative to `root`; owned. Of a very large
+ * project, those nearest to the top. */
 code_paths code_files_find(const char *root) MUST_USE;
 bool file_is_sweep_file(const char *path);
 

@@ -14,6 +14,23 @@ static const char *const extensions[ROLE_OTHER] = {
         ".pt .pth .safetensors .h5 .keras .onnx .pkl .pickle .joblib .ubj .cbm .rds",
 };
 
+static bool has_extension(const char *path, const char *list)
+{
+    return str_list_has(str_from(list), ' ',
+                        text_or(strrchr(text_base_name(path), '.'), "."));
+}
+
+bool file_is_script(const char *path)
+{
+    return has_extension(path, ".py .sh .bash .R .r .jl .m .ipynb");
+}
+
+bool file_is_text_input(const char *path)
+{
+    return has_extension(path, ".txt .prompt .j2 .jinja .jinja2 .tmpl .sql")
+           || (has_extension(path, ".md") && strstr(path, "prompt") != NULL);
+}
+
 static bool has_model_name(const char *path)
 {
     static const char *const words[] = { "model", "ckpt", "checkpoint", "weights" };
@@ -32,8 +49,7 @@ enum file_role file_role_of(const char *path, bool is_executable)
         return ROLE_CODE;
     }
     enum file_role role = ROLE_CODE;
-    while (role < ROLE_OTHER
-           && !str_list_has(str_from(extensions[role]), ' ', text_or(extension, "."))) {
+    while (role < ROLE_OTHER && !has_extension(name, extensions[role])) {
         role++;
     }
     /* Datasets are saved in the same formats as models. */

@@ -21,6 +21,10 @@ enum file_role {
 };
 
 enum file_role file_role_of(const char *path, bool is_executable);
+/* Code that runs only if something names it. */
+bool file_is_script(const char *path);
+/* A prompt, template or query, if a program reads it. */
+bool file_is_text_input(const char *path);
 /* Whether a directory of that name holds a tool's records or caches, and so no code. */
 bool directory_is_tool_output(const char *name);
 

@@ -130,6 +130,20 @@ def outputs_are_no_version(lab):
         assert "changed between" not in text, text
 
 
+def only_used_files_count(lab):
+    script(lab, "$1", ". ./lib.sh")
+    lab.write("p/lib.sh", 'kind=deep; cat prompt.txt c.yaml; sh "${kind}_net.sh"')
+    files = {"plot.py": False, "notes.txt": False, "c.yaml": False,
+             "prompt.txt": True, "deep_net.sh": True}
+    for name in files:
+        lab.write(f"p/{name}", "a: 1\n")
+    run(lab, 1, FROZEN)
+    for trials, (name, counts) in enumerate(files.items(), 2):
+        lab.write(f"p/{name}", "a: 1 # edited\n")
+        text = run(lab, trials, FROZEN)
+        equal(name in text.partition(MIXED)[2], counts, text)
+
+
 def edit_in_place(lab):
     lab.write("p/c.yaml", "a: 1\n")
     script(lab, "$1", '[ $WINNOW_TRIAL != 0 ] || echo "a: 2" >c.yaml\n'
@@ -143,4 +157,4 @@ def edit_in_place(lab):
 
 main(next_command_takes_edits, in_a_pool, other_files_and_the_key, failed_repeats_get_the_fix,
      resume_takes_the_base_config, confirm_and_reproduce, cells, preload, workflow,
-     outputs_are_no_version, edit_in_place)
+     outputs_are_no_version, only_used_files_count, edit_in_place)
