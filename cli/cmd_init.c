@@ -233,7 +233,8 @@ static enum err_code run_draft(struct init *init, struct err *err)
         if (count_writes(init, "refused") == refused) {
             try_draft_show(report);
             return err_set(err, ERR_STATE,
-                           "the trial failed%s; if the command works here, omit --try",
+                           "the trial failed%s; fix the error above and try again, or "
+                           "omit --try to write the file untested",
                            init->draft.is_in_place ? ""
                                                    : " in a copy of this directory");
         }

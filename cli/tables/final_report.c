@@ -436,6 +436,22 @@ static void propose_training(const struct final_report *report, struct proposal 
     }
 }
 
+/* Whether certain values fail every time, as batches that are too large do. */
+static bool params_explain_failures(const struct final_report *report)
+{
+    AUTO_JSON json_t *failures = NULL;
+    bool explain = look_ask(report->look, "failures", "sweep",
+                            json_text(report->sweep, "id"), &failures, NULL)
+                   == ERR_OK;
+    const json_t *causes = json_object_get(failures, "causes");
+    for (size_t i = 0; i < json_array_size(causes) && explain; i++) {
+        const json_t *rule = json_object_get(json_array_get(causes, i), "rule");
+        explain = rule != NULL && json_int(rule, "others_failed") == 0
+                  && json_int(rule, "failed") == json_int(rule, "trials");
+    }
+    return explain;
+}
+
 #define PROPOSALS 4
 
 static void propose(const struct final_report *report, struct proposal out[PROPOSALS])
@@ -486,7 +502,9 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
     }
     if (failed < 0 && !open
         && json_int(json_object_get(report->sweep, "trials"), "failed") > 0) {
-        out[1] = rerun;
+        out[1] = params_explain_failures(report)
+                     ? (struct proposal){ "failures", -1, "the values that fail" }
+                     : rerun;
     }
     out[3] = (struct proposal){ "ui", -1, "browse the results" };
 }

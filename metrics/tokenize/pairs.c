@@ -312,6 +312,9 @@ take_around(struct line_scan *scan, struct str line, size_t sep, size_t sep_len)
     }
     struct behind is;
     struct str name = str_sub(line, place.begin, place.end - place.begin);
+    if (str_eq_c(name, "CUDA_LAUNCH_BLOCKING")) { /* PyTorch's hint after an error */
+        return sep + 1;
+    }
     bool read = read_number(scan, name, str_sub(line, at, line.len), &is);
     if (read && !is_list(line, at + is.len)) {
         push(scan, &place, &is);

@@ -117,6 +117,13 @@ def large_batches_fail_before_the_first_result(lab):
     equal(sorted(results(lab).values()), [1, 2, 9, 10, 11, 12])
 
 
+def no_retry_is_suggested_for_large_batches(lab):
+    Gpus(lab)
+    result = lab.winnow(*sweep(lab, "allocate(32000 if x > 12 else 8000)", 18), *OFFER)
+    printed = result.out + result.err
+    assert "winnow failures" in printed and "winnow retry" not in printed, result
+
+
 def most_batches_are_too_large(lab):
     Gpus(lab)
     body = "allocate(8000 if x % 5 in (1, 2) else 32000); time.sleep(0.5)"
@@ -176,4 +183,4 @@ main(script_chooses_gpu_0, fraction_is_suggested_if_more_could_run, nvidia_smi_h
      a_full_named_gpu_loses_no_point, trials_are_not_colleagues, colleague_and_desktop,
      hidden_colleague_arrives_and_leaves, broken_gpu, idle_gpus_are_used_first,
      large_batches_fail_before_the_first_result, same_results_as_on_idle_gpus,
-     most_batches_are_too_large)
+     most_batches_are_too_large, no_retry_is_suggested_for_large_batches)

@@ -147,6 +147,7 @@ static void test_names(void **state)
         { "accuracy = 0.95 | loss : 0.5", "accuracy#0=0.95 loss#0=0.5" },
         { "INFO:root:loss=0.2", "loss#0=0.2" },
         { "INFO:root:val_loss:0.2 [rank0]: acc: 1", "val_loss#0=0.2 acc#0=1" },
+        { "For debugging consider passing CUDA_LAUNCH_BLOCKING=1", "" },
         { "12:30:01 epoch:2 val_loss:0.25", "val_loss#2=0.25" },
         { "train.py:42 localhost:8080 cuda:0 main:main:7 http://host:80 v='cuda:1'",
           "" },
