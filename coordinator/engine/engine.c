@@ -265,6 +265,9 @@ static void on_start(struct engine *engine, struct effects *effects)
             engine_await(engine, agent, effects);
         }
     }
+    for (pos = 0; map_u64_next(&engine->sweeps, &pos, NULL, &item);) {
+        engine_drop_removed_seeds(engine, item, effects);
+    }
     engine_resume_holds(engine);
     engine_mark_all_dirty(engine);
     LIST_FOREACH (node, &engine->watched) {

@@ -227,6 +227,7 @@ struct runs {
     double first;             /* value of the trial's own run … */
     int64_t step;             /* … and its step … */
     double *first_more;       /* … and what else the sweep gathers; owned */
+    uint32_t combined;        /* runs in the trial's recorded result */
     bool confirmed;           /* see core/repeat.h */
     double ranked_value; /* replaces the value of a confirmed trial in comparisons */
 };

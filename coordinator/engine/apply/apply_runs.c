@@ -145,6 +145,9 @@ apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct er
     enum err_code code = trial_move(trial, to->state, err);
     if (code == ERR_OK) {
         trial->value = to->runs.value;
+        if (trial->runs != NULL) {
+            trial->runs->combined = to->runs.len;
+        }
         trial_set_more(trial, to->results, to->results_len);
         trial_goes_on(trial); /* discards its previous rank */
         trial_set_value(trial, to->runs.value, to->step);

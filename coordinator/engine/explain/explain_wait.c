@@ -204,7 +204,7 @@ static long long seconds_left(const struct asking *ask, const struct heap_node *
     return (long long)((left_ms + MS_PER_S - 1) / MS_PER_S);
 }
 
-/* The command that cancels the trials in question that wait for a free GPU. */
+/* The command that cancels the explained trials that wait for a free GPU. */
 static char *stop_gpu_waiters(const struct asking *ask)
 {
     AUTO_STRBUF struct strbuf numbers = STRBUF_INIT(SIZE_MAX / 2);
@@ -219,7 +219,7 @@ static char *stop_gpu_waiters(const struct asking *ask)
     return mem_printf("winnow stop %s%s", ask->name, strbuf_cstr(&numbers));
 }
 
-/* Returns the number of trials in question that wait for such a GPU. */
+/* Returns the number of explained trials that wait for such a GPU. */
 static size_t why_gpu_wait(const struct asking *ask, enum gpu_need need)
 {
     const struct past *past = ask->trial != NULL ? ask->trial->past : NULL;

@@ -9,6 +9,7 @@
 #include "base/base.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/trials/trials.h"
 
 /* For neighbors that arrive again and again while the trial runs. */
 #define GPU_WAITS_MAX 5u

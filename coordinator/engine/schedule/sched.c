@@ -188,23 +188,6 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
     engine_send_limits(attempt, effects);
 }
 
-void engine_fail_queued(struct engine *engine,
-                        struct trial *trial,
-                        const char *cause,
-                        struct effects *effects)
-{
-    struct record record = { .kind = REC_TRIAL_STATE,
-                             .key = { .sweep = trial->sweep->key,
-                                      .trial = trial->number },
-                             .run_key = trial->run_key,
-                             .cause = cause,
-                             .as.trial_state.state = TRIAL_FAILED };
-    bool retried = trial->retried;
-    engine_emit(engine, effects, &record);
-    engine_run_over(engine, trial, retried, effects);
-    engine_check_failures(engine, trial->sweep, effects);
-}
-
 struct agent *trial_holder(const struct trial *trial)
 {
     bool local = trial->sweep->spec->run.checkpoint == CHECKPOINT_LOCAL;

@@ -345,10 +345,6 @@ void engine_assign(struct engine *engine,
                    struct agent *agent,
                    uint64_t gpus,
                    struct effects *effects);
-void engine_fail_queued(struct engine *engine,
-                        struct trial *trial,
-                        const char *cause,
-                        struct effects *effects);
 /* Recalls the attempts that were prefetched by agents and have not started. */
 void engine_recall_prefetched(struct engine *engine,
                               const char *cause,

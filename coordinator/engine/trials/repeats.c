@@ -303,6 +303,17 @@ void engine_run_over(struct engine *engine,
     }
 }
 
+void engine_fail_queued(struct engine *engine,
+                        struct trial *trial,
+                        const char *cause,
+                        struct effects *effects)
+{
+    bool retried = trial->retried;
+    queue(engine, trial, TRIAL_FAILED, false, cause, effects);
+    engine_run_over(engine, trial, retried, effects);
+    engine_check_failures(engine, trial->sweep, effects);
+}
+
 void engine_conclude_trials(struct engine *engine,
                             struct sweep *sweep,
                             struct effects *effects)
@@ -413,6 +424,25 @@ void engine_follow_seeds(struct engine *engine,
         }
         if (trial->runs != NULL || trial->state == TRIAL_FINISHED) {
             recount_runs(engine, trial, was, effects);
+        }
+    }
+}
+
+void engine_drop_removed_seeds(struct engine *engine,
+                               const struct sweep *sweep,
+                               struct effects *effects)
+{
+    if (sweep->rules >= 9 || sweep->matrix == NULL || sweep->misfit) {
+        return;
+    }
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        if (trial->runs == NULL || trial->state != TRIAL_FINISHED) {
+            continue;
+        }
+        const struct tale tale = tell(trial);
+        if (tale.runs.len > 0 && tale.runs.len < trial->runs->combined) {
+            conclude(engine, trial, &tale, false, effects);
         }
     }
 }

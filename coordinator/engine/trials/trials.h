@@ -246,6 +246,15 @@ void engine_run_again(struct engine *engine,
 bool sweep_lacks_runs(const struct sweep *sweep,
                       const struct sweep_spec *was,
                       const struct sweep_spec *spec);
+/* Corrects the results of a cell that still include seeds which were removed before
+ * SWEEP_RULES 9. */
+void engine_drop_removed_seeds(struct engine *engine,
+                               const struct sweep *sweep,
+                               struct effects *effects);
+void engine_fail_queued(struct engine *engine,
+                        struct trial *trial,
+                        const char *cause,
+                        struct effects *effects);
 /* After the edit, queues those runs and leaves removed seeds out of the results. */
 void engine_follow_seeds(struct engine *engine,
                          const struct sweep *sweep,
