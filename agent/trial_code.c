@@ -16,9 +16,7 @@
 #include "base/limits.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
-#include "base/yaml.h"
 #include "core/project_tags.h"
-#include "core/spec/spec_set.h"
 #include "package/data_hash.h"
 #include "package/show.h"
 
@@ -90,28 +88,6 @@ static void update_latest(struct code_watch *watch)
     set_files(&watch->latest, files);
 }
 
-/* Comments and layout do not count in a YAML or JSON file, except for Hydra's header.
- */
-static void
-read_file(struct code_watch *watch, const char *path, struct blob_hash *hash)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_FILE_BYTES_MAX);
-    AUTO_YAML struct yaml_node *root = NULL;
-    bool is_read = fsx_read_file(path, &text, NULL) == ERR_OK;
-    if (is_read && file_role_of(path, false) == ROLE_CONFIG
-        && strstr(strbuf_cstr(&text), "@package") == NULL
-        && yaml_parse_aliases(strbuf_cstr(&text), text.len, "", &root, NULL) == ERR_OK
-        && root->kind == YAML_MAP) {
-        strbuf_reset(&text);
-        spec_print_flow(root, &text);
-    }
-    if (!file_is_text_input(path)) {
-        code_use_add_text(&watch->use, strbuf_str(&text));
-    }
-    blob_of_bytes(strbuf_cstr(&text), text.len, hash);
-    hash->hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
-}
-
 /* Returns the nanoseconds that the call of stat took. */
 static int64_t scan_file(struct code_watch *watch, size_t i)
 {
@@ -123,7 +99,8 @@ static int64_t scan_file(struct code_watch *watch, size_t i)
         stat(path, &status) == 0 ? file_stamp_of(&status) : (struct file_stamp){ 0 };
     int64_t stat_ns = clock_mono().ns - begun.ns;
     if (!file->is_output && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
-        read_file(watch, path, &file->hash);
+        bool is_read = code_use_add_file(&watch->use, path, &file->hash);
+        file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
         file->stamp = stamp;
         file->changed = watch->latest.scan;
         if (watch->is_in_place && file->suspect_since == 0 && may_be_output(watch, i)) {

@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* code_use.h – finds which of a project's files its sweeps may use.
+/* code_use.h – finds which of a project's files its sweeps may use. Blocking.
  *
- * A script or text file is used if a sweep file or a used file has the words of its
- * name. Comparing words also finds names that a program puts together. */
+ * A script is used if a sweep file or a used file imports or names it. Names are
+ * compared by their words, which also finds those that a program puts together. */
 #ifndef AGENT_PREPARE_CODE_USE_H
 #define AGENT_PREPARE_CODE_USE_H
 
 #include "agent/prepare/code_files.h"
+#include "package/package.h"
 
-/* Starts zeroed. */
+/* Starts zeroed. The maps are sets of hashes. */
 struct code_use {
-    struct map_u64 words, sweeps; /* hashes of those that were added */
+    struct map_u64 sweeps, words;
+    struct map_u64 names;   /* the words in imports and in paths of scripts */
+    bool computes_names;    /* so any word may name a script */
     bool has_unknown_start; /* a sweep names no script, so it may run any of them */
 };
 
@@ -18,8 +21,16 @@ bool code_use_has_sweep(const struct code_use *use, const char *sweep_text);
 void code_use_add_sweep(struct code_use *use,
                         const char *sweep_text,
                         const code_paths *paths);
-void code_use_add_text(struct code_use *use, struct str text);
+/* Reads a used file. False if that fails. */
+bool code_use_add_file(struct code_use *use,
+                       const char *path,
+                       struct blob_hash *hash_out);
+/* Reads all files that the sweeps lead to. */
+void code_use_follow(struct code_use *use, const char *root, const code_paths *paths);
 bool code_use_covers(const struct code_use *use, const char *path);
 void code_use_fini(struct code_use *use);
+
+/* Ignores comments and layout in YAML and JSON, which it removes from `text`. */
+void code_hash(const char *path, struct strbuf *text, struct blob_hash *out);
 
 #endif

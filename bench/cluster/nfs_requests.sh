@@ -25,6 +25,7 @@ requests() {
     "$winnow" run sweep.yaml --set "budget.trials=$1" --slots 1 --http none -q >/dev/null || return
     echo $(($(calls) - before))
 }
+requests 1 >/dev/null # fills the client's caches
 # The difference leaves out what a sweep costs once.
 few=$(requests 2)
 many=$(requests 12)

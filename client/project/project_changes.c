@@ -2,18 +2,19 @@
 /* project_changes.c – compares a sweep's directory with its packages.
  *
  * Trials write into that directory too, and the package may hold their first outputs.
- * So code always counts, configuration files count if they are included or changed
+ * So used code always counts, configuration files count if they are included or changed
  * after the last trial ended, and other files do not. */
 #include "client/project/project.h"
 
 #include <sys/stat.h>
 
-#include "agent/prepare/code_files.h"
+#include "agent/prepare/code_use.h"
 #include "agent/prepare/prepare.h"
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
+#include "client/connection/sweep_list.h"
 #include "core/spec/next_command.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
@@ -21,12 +22,14 @@
 #include "package/show.h"
 
 struct stored {
+    const char *home, *ref;
     json_t *sweep, *revisions;
-    json_t *changed;   /* its keys are paths */
-    int64_t change_ms; /* of the one that changed last */
-    bool is_matrix;    /* its oldest cell stands for it */
-    bool only_command; /* compare only the scripts that the command names */
-    bool lacks_files;  /* a compared revision's package omits files, or it has none */
+    struct code_use use; /* found when it is first needed */
+    json_t *changed;     /* its keys are paths */
+    int64_t change_ms;   /* of the one that changed last */
+    bool is_matrix;      /* its oldest cell stands for it */
+    bool only_command;   /* compare only the scripts that the command names */
+    bool lacks_files;    /* a compared revision's package omits files, or it has none */
 };
 
 /* A revision whose trials run in a directory. */
@@ -43,6 +46,7 @@ static void stored_fini(struct stored *stored)
     json_decref(stored->sweep);
     json_decref(stored->revisions);
     json_decref(stored->changed);
+    code_use_fini(&stored->use);
 }
 
 static bool stored_read(const char *home, const char *sweep, struct stored *stored)
@@ -50,6 +54,8 @@ static bool stored_read(const char *home, const char *sweep, struct stored *stor
     const struct where where = { .home = home };
     AUTO_LOOK struct look *look = NULL;
     struct err err = { 0 };
+    stored->home = home;
+    stored->ref = sweep;
     stored->changed = json_object();
     if (look_open(&where, &look, &err) != ERR_OK
         || look_ask(look, "show", "ref", sweep, &stored->sweep, &err) != ERR_OK) {
@@ -168,6 +174,49 @@ static bool has_changed(const struct stored *stored,
            && !blob_hash_eq(&hash, &entry->hash);
 }
 
+static void find_use(struct stored *stored, const char *root)
+{
+    const struct where where = { .home = stored->home };
+    AUTO_LOOK struct look *look = NULL;
+    code_paths paths = code_files_find(root);
+    AUTO_JSON json_t *cells =
+        stored->is_matrix && look_open(&where, &look, NULL) == ERR_OK
+            ? sweep_list(look, stored->ref)
+            : NULL;
+    code_use_add_sweep(&stored->use, json_text(stored->sweep, "text"), &paths);
+    for (size_t i = 0; i < json_array_size(cells); i++) {
+        AUTO_JSON json_t *cell = NULL;
+        IGNORE_ERR(look_ask(look, "show", "ref",
+                            json_text(json_array_get(cells, i), "id"), &cell, NULL),
+                   "then all scripts count");
+        code_use_add_sweep(&stored->use, json_text(cell, "text"), &paths);
+    }
+    code_use_follow(&stored->use, root, &paths);
+    vec_destroy_all(&paths, mem_free);
+}
+
+/* Whether a changed file makes another version of the code. */
+static bool is_new_version(struct stored *stored,
+                           const char *root,
+                           struct manifest *manifest,
+                           const struct manifest_entry *entry)
+{
+    if (!code_use_has_sweep(&stored->use, json_text(stored->sweep, "text"))) {
+        find_use(stored, root);
+    }
+    AUTO_FREE char *path = fsx_path_join(root, entry->path);
+    AUTO_STRBUF struct strbuf packaged = STRBUF_INIT(CODE_FILE_BYTES_MAX);
+    struct blob_hash then;
+    struct blob_hash now;
+    struct err ignored = { 0 };
+    if (file_role_of(path, false) != ROLE_CONFIG
+        || manifest_read_file(manifest, entry, &packaged, &ignored) != ERR_OK) {
+        return code_use_covers(&stored->use, entry->path);
+    }
+    code_hash(path, &packaged, &then);
+    return !code_use_add_file(&stored->use, path, &now) || !blob_hash_eq(&then, &now);
+}
+
 static void
 add_change(struct stored *stored, const struct version *version, const char *name)
 {
@@ -241,7 +290,8 @@ static void compare(struct stored *stored, const struct version *version)
     if (has_manifest) {
         for (size_t i = 0; i < manifest.entries.len; i++) {
             const struct manifest_entry *entry = &manifest.entries.ptr[i];
-            if (entry->kind == PACKAGE_FILE && has_changed(stored, version, entry)) {
+            if (entry->kind == PACKAGE_FILE && has_changed(stored, version, entry)
+                && is_new_version(stored, version->root, &manifest, entry)) {
                 add_change(stored, version, entry->path);
             }
         }

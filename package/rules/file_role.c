@@ -22,7 +22,7 @@ static bool has_extension(const char *path, const char *list)
 
 bool file_is_script(const char *path)
 {
-    return has_extension(path, ".py .sh .bash .R .r .jl .m .ipynb");
+    return has_extension(path, ".py .sh .bash .R .r .jl .ipynb");
 }
 
 bool file_is_text_input(const char *path)

@@ -144,6 +144,18 @@ def only_used_files_count(lab):
         equal(name in text.partition(MIXED)[2], counts, text)
 
 
+def words_are_no_imports(lab):
+    lab.write("p/t.py", "import net\n# then run eval.py\nprint('loss=1'); eval('str')('test')")
+    texts = []
+    for trials, names in enumerate(["net.py eval.py test.py c.yaml", "eval.py test.py c.yaml",
+                                    "net.py"], 1):
+        for name in names.split():
+            lab.write(f"p/{name}", f"a: 1 # {trials}\n")
+        texts.append(run(lab, trials, command=sys.executable + " t.py {x}"))
+    assert "changed" not in texts[1], texts[1]
+    assert "started ('net.py')" in texts[2] and MIXED + "('net.py')" in texts[2], texts[2]
+
+
 def edit_in_place(lab):
     lab.write("p/c.yaml", "a: 1\n")
     script(lab, "$1", '[ $WINNOW_TRIAL != 0 ] || echo "a: 2" >c.yaml\n'
@@ -157,4 +169,4 @@ def edit_in_place(lab):
 
 main(next_command_takes_edits, in_a_pool, other_files_and_the_key, failed_repeats_get_the_fix,
      resume_takes_the_base_config, confirm_and_reproduce, cells, preload, workflow,
-     outputs_are_no_version, only_used_files_count, edit_in_place)
+     outputs_are_no_version, only_used_files_count, words_are_no_imports, edit_in_place)
