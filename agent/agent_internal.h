@@ -108,6 +108,7 @@ struct trial {
     struct trial_inputs *inputs; /* the same; NULL: it needs no files */
     struct trial_data *data;     /* the same; NULL: the sweep has no `inputs` */
     struct trial_code code;      /* the same */
+    uint64_t points_seen;        /* of metrics */
     int64_t grace_ms;
     struct trial_launch launch; /* kept until the program runs, for messages */
     uv_work_t copy; /* of the project, or a check after its exit, while `copying` */

@@ -159,6 +159,12 @@ exec_cause(const struct trial *trial, const struct helper_news *news, struct err
 
 void trial_note_points(struct trial *trial, const struct agent_ev_points *points)
 {
+    /* Until the helper reports the start, points gather in one report, whose size is
+     * limited. */
+    if (trial != NULL
+        && (trial->points_seen += points->len) >= AGENT_REPORT_POINTS_MAX) {
+        trial_speaks(trial);
+    }
     if (trial != NULL && trial->sweep->spec->stop_advisory) {
         trial_advice_points(&trial->advice, trial->sweep->spec->stop_metric, points);
     }

@@ -177,6 +177,8 @@ void report_close(struct agent_core *core, struct attempt *attempt)
     unacked_add(core, attempt, unacked);
 }
 
+#define LONG_CURVE_POINTS 10000
+
 enum pace_user {
     PACE_REPORT = 1,
     PACE_LOG = 2
@@ -191,14 +193,18 @@ pace_passes(struct agent_core *core, struct attempt *attempt, enum pace_user use
         attempt->turn_used |= user;
         return true;
     }
-    int64_t next = attempt->paced - NS_PER_MS * AGENT_PACE_MS * (AGENT_PACE_BURST - 1);
+    /* Each report rewrites some pages of the store for each metric, and in a long curve
+     * a single point is not urgent. */
+    int64_t pace_ns =
+        NS_PER_MS
+        * (attempt->next_seq > LONG_CURVE_POINTS ? AGENT_GATHER_MS : AGENT_PACE_MS);
+    int64_t next = attempt->paced - pace_ns * (AGENT_PACE_BURST - 1);
     if (next > now) {
         attempt->pace_at = next;
         core_arm(core, attempt);
         return false;
     }
-    attempt->paced =
-        (attempt->paced > now ? attempt->paced : now) + NS_PER_MS * AGENT_PACE_MS;
+    attempt->paced = (attempt->paced > now ? attempt->paced : now) + pace_ns;
     attempt->turn_until = now + NS_PER_MS * AGENT_PACE_TOGETHER_MS;
     attempt->turn_used = user;
     return true;

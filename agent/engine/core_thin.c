@@ -5,16 +5,17 @@
  *    ▲                                                least and the greatest
  *    └──────────── released each HOLD_MS, and before the end ◀──┘
  *
- * Owns the attempt's credit, what is held back, and the count of what was left out. So
- * the objective, which is one of these three, is exact whatever was thinned. Does not
- * know reports. */
+ * Owns the attempt's credit, what is held back, and the count of what was left out. The
+ * credit exceeds what trainings log, since results are exact only with all points. Does
+ * not know reports. */
 #include "agent/engine/agent_core_internal.h"
 
+#include <math.h>
 #include <string.h>
 
 /* Points that an attempt may report at once, and those a second that it gains while
  * nothing is held. */
-#define CREDIT_MAX        100000
+#define CREDIT_MAX        10000000
 #define CREDIT_PER_SECOND 1000
 /* So long points are held back; three of each name follow. */
 #define HOLD_MS 250
@@ -64,7 +65,11 @@ static void hold(struct thinner *thin, const struct agent_point *point)
     held->len++;
     newest.point.name = held->name;
     held->points[HELD_LAST] = newest;
-    /* What is no number is less and greater than nothing. */
+
+    if (isnan(point->value)) {
+        return;
+    }
+    /* Any number replaces a NaN. */
     if (!(held->points[HELD_LEAST].point.value <= point->value)) {
         held->points[HELD_LEAST] = held->points[HELD_LAST];
     }

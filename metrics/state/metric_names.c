@@ -14,6 +14,8 @@
 #define REFUSED_NAMES_MAX 10000u
 /* What a search costs that finds no place to start. */
 #define SEARCH_STEPS_LEAST 5
+/* Ordinary patterns need less for a line, so they never skip one. */
+#define FREE_STEPS_PER_LINE 1000
 
 struct metric_names *metric_names_create(void)
 {
@@ -46,6 +48,7 @@ bool metric_names_may_search(struct metric_names *names, int64_t time_ms)
 {
     bool may = metric_names_has_credit(names, time_ms);
     names->unsearched += may ? 0u : 1u;
+    names->search_credit += may ? FREE_STEPS_PER_LINE : 0;
     return may;
 }
 

@@ -17,19 +17,15 @@ sys.stdout.write("\\n".join(out) + "\\n")
 
 
 def flood(lab):
-    """Of 300,000 numbers at once some are left out, counted, and never those that matter."""
+    """Of 300,000 numbers at once none is left out."""
     lab.write("flood.py", FLOOD)
     lab.winnow("run", lab.write("s.yaml", grid("flood", 1, 1, "python3 flood.py").replace(
         "goal: max", "goal: min, read: best")))
     points = {p["step"]: p["value"] for p in lab.json("metrics", "last/0", "value")}
     trial = lab.json("show", "last/0")
-    thinned = trial["attempts_list"][0]["points_thinned"]
-    equal(len(points) + thinned, 300000)
-    assert thinned > 100000, thinned
+    equal(len(points), 300000)
     equal((points[0], points[200000], points[250000], points[299999]), (1, -7, 99, 5))
     equal((trial["value"], trial["step"]), (-7, 200000))
-    assert str(thinned) in lab.winnow("show", "last/0").out
-    assert f"{thinned} points dropped" in lab.winnow("explain", "last/0").out
 
 
 def long_lines_and_garbage(lab):

@@ -2,6 +2,7 @@
 /* test_core_report.c – gathering, windows, acknowledgement, sending again, logs. */
 #include "tests/unit/agent/rig.h"
 
+#include <math.h>
 #include <string.h>
 
 /* A running attempt whose start was acknowledged. */
@@ -456,7 +457,7 @@ static void test_full_spool_thins_points_and_counts_them(void **state)
     rig_fini(&rig);
 }
 
-/* 1,000,000 points in ten seconds: the first, the last, and the extremes are there. */
+/* 11 million points in 11 seconds: the first, the last, and the extremes are there. */
 static void test_a_flood_of_points_is_thinned(void **state)
 {
     UNUSED(state);
@@ -469,26 +470,29 @@ static void test_a_flood_of_points_is_thinned(void **state)
     double least = 0;
     double greatest = 0;
     double last = 0;
-    for (int round = 0; round < 1000; round++) {
+    for (int round = 0; round < 11000; round++) {
         for (int i = 0; i < 1000; i++) {
             int step = round * 1000 + i;
-            double value = step == 123456 ? -5 : step == 654321 ? 9 : step % 7;
+            double value = step == 10123456   ? -5
+                           : step == 10654321 ? 9
+                           : step == 10123457 ? (double)NAN
+                                              : step % 7;
             points[i] =
                 (struct agent_point){ .name = "a", .step = step, .value = value };
         }
-        rig_sleep(&rig, 10);
+        rig_sleep(&rig, 1);
         struct agent_event event = { .kind = AGENT_EV_POINTS, .serial = serial };
         event.as.points = (struct agent_ev_points){ .points = points, .len = 1000 };
         for (int part = 0; part < 3; part++) {
             if (part == 1) {
                 rig_step(&rig, event);
-            } else if (part == 2 && round == 999) {
+            } else if (part == 2 && round == 10999) {
                 rig_exit(&rig, serial, 0);
             }
             for (size_t k = 0; k < rig.fx.items.len; k++) {
                 const struct agent_effect *effect = &rig.fx.items.ptr[k];
                 if (effect->kind != AGENT_FX_SPOOL_APPEND
-                    || (part == 2 && round < 999)) {
+                    || (part == 2 && round < 10999)) {
                     continue;
                 }
                 const struct report *report = &effect->as.report->said;
@@ -501,11 +505,11 @@ static void test_a_flood_of_points_is_thinned(void **state)
             }
         }
     }
-    assert_int_equal(rig_report(&rig)->ended.points_thinned, 1000000 - reported);
-    assert_true(reported >= 100000 && reported < 102000);
+    assert_int_equal(rig_report(&rig)->ended.points_thinned, 11000000 - reported);
+    assert_true(reported >= 10000000 && reported < 10012000);
     assert_near(least, -5, 0);
     assert_near(greatest, 9, 0);
-    assert_near(last, 999999 % 7, 0);
+    assert_near(last, 10999999 % 7, 0);
     rig_fini(&rig);
 }
 
