@@ -43,6 +43,7 @@ void curve_fini(struct curve *curve)
 {
     mem_free(curve->steps);
     mem_free(curve->losses);
+    mem_free(curve->minima);
     *curve = (struct curve){ 0 };
 }
 
@@ -54,6 +55,30 @@ static void grow(struct curve *curve)
     curve->cap = curve->cap < 16 ? 16 : 2 * curve->cap;
     curve->steps = mem_realloc_array(curve->steps, curve->cap, sizeof *curve->steps);
     curve->losses = mem_realloc_array(curve->losses, curve->cap, sizeof *curve->losses);
+    curve->minima = mem_realloc_array(curve->minima, curve->cap, sizeof *curve->minima);
+}
+
+/* minima[end - 1] is the least of so many losses before `end`. */
+static size_t span_of(size_t end)
+{
+    return end & -end;
+}
+
+/* The earlier of equal losses counts, which decides the sign of a zero. */
+static double lesser(double earlier, double later)
+{
+    return later < earlier || isnan(earlier) ? later : earlier;
+}
+
+double curve_least(const struct curve *curve, size_t from, size_t to)
+{
+    double least = (double)NAN;
+    while (to > from) {
+        bool fits = curve->minima != NULL && to - span_of(to) >= from;
+        least = lesser((fits ? curve->minima : curve->losses)[to - 1], least);
+        to -= fits ? span_of(to) : 1;
+    }
+    return least;
 }
 
 bool curve_add(struct curve *curve, int64_t step, double loss)
@@ -71,6 +96,10 @@ bool curve_add(struct curve *curve, int64_t step, double loss)
     curve->steps[at] = step;
     curve->losses[at] = loss;
     curve->len++;
+    for (size_t i = at; i < curve->len; i++) {
+        curve->minima[i] =
+            lesser(curve_least(curve, i + 1 - span_of(i + 1), i), curve->losses[i]);
+    }
     return true;
 }
 
@@ -119,8 +148,8 @@ bool curve_bests(const struct curve *curve,
     if (curve->len <= recent) {
         return false;
     }
-    *before_out = losses_least(curve->losses, curve->len - recent);
-    *recent_out = losses_least(curve->losses + curve->len - recent, recent);
+    *before_out = curve_least(curve, 0, curve->len - recent);
+    *recent_out = curve_least(curve, curve->len - recent, curve->len);
     return true;
 }
 

@@ -40,6 +40,8 @@ struct curve {
     struct step_line line; /* for whoever adds to it; the curve does not look at it */
     /* private: */
     size_t cap;
+    double
+        *minima; /* a Fenwick tree over `losses`; NULL if curve_add did not make them */
 };
 
 void curve_fini(struct curve *curve);
@@ -56,6 +58,9 @@ bool curve_at(const struct curve *curve, int64_t step, double *loss_out);
 
 /* The least of `len` losses, NaN left out; NaN when there is none. */
 double losses_least(const double *losses, size_t len);
+
+/* The same for the reports from `from` up to `to`, without reading them all. */
+double curve_least(const struct curve *curve, size_t from, size_t to);
 
 /* The least loss of report `at` and so many `earlier` ones; NaN if report `at` is. */
 double curve_recent_best(const struct curve *curve, size_t at, size_t earlier);

@@ -259,11 +259,11 @@ static double worst_possible(const struct peers *peers, const struct curve *own)
 {
     for (size_t i = 0; i < peers->len; i++) {
         const struct curve *curve = peers->curves[i];
-        if (peers->losses[i] > losses_least(curve->losses, curve->len)) {
+        if (peers->losses[i] > curve_least(curve, 0, curve->len)) {
             return HUGE_VAL;
         }
     }
-    return losses_least(own->losses, own->len);
+    return curve_least(own, 0, own->len);
 }
 
 /* The best result that a finished trial makes plausible: its own if it was no better at

@@ -90,7 +90,7 @@ static void decide_by(const struct prune_view *view,
         || !interval_is_due(view, options[WARMUP], options[INTERVAL])) {
         return;
     }
-    double best = losses_least(own->losses, own->len);
+    double best = curve_least(own, 0, own->len);
     verdict->value = best;
     if (isnan(best)) {
         verdict->stop = true; /* nothing but NaN so far */

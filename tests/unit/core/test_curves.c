@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_curves.c – how steps that begin anew go on. */
+/* test_curves.c – how steps that begin anew go on, and minima of curves. */
 #include "core/curves.h"
+
+#include <math.h>
 
 #include "base/compiler.h"
 #include "tests/lib/test.h"
@@ -50,9 +52,37 @@ static void what_is_late_or_said_twice_stays(void **state)
     EXPECT({ 1, 1 }, { INT64_MAX, INT64_MAX }, { 2, 2 }, { 1, 3 });
 }
 
+static uint32_t draw(uint64_t *seed, size_t below)
+{
+    *seed = *seed * 6364136223846793005u + 1442695040888963407u;
+    return (uint32_t)((*seed >> 33) % below);
+}
+
+static void minima_equal_those_of_a_scan(void **state)
+{
+    UNUSED(state);
+    const double special[] = { 0.0, -0.0, (double)NAN, HUGE_VAL };
+    struct curve curve = { .len = 0 };
+    uint64_t seed = 1;
+    for (uint32_t i = 0; i < 20000; i++) {
+        double loss = draw(&seed, 9) == 0 ? special[draw(&seed, 4)] : draw(&seed, 50);
+        if (i % 700 == 0) {
+            curve_cut(&curve, draw(&seed, 300));
+        }
+        curve_add(&curve, i % 700 * 3 + draw(&seed, 20), loss);
+        size_t to = draw(&seed, curve.len + 1);
+        size_t from = draw(&seed, to + 1);
+        double found = curve_least(&curve, from, to);
+        double expected = losses_least(curve.losses + from, to - from);
+        assert_memory_equal(&found, &expected, sizeof found);
+    }
+    curve_fini(&curve);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = { TEST(rounds_go_on),
+                                        TEST(minima_equal_those_of_a_scan),
                                         TEST(what_is_late_or_said_twice_stays) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
