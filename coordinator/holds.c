@@ -331,9 +331,14 @@ void coordinator_warn(const struct coordinator *c, uint64_t holder, const char *
  */
 static void end_silent_holds(struct coordinator *c)
 {
+    /* The command may be waiting for a response, or its poll may still be unread. */
+    bool is_slow =
+        c->disk == DISK_BLOCKED || c->removals.removal != NULL
+        || mono_diff_ms(c->now, c->holds.checked_at) > TICK_MS + c->wire.lease_ms / 4;
+    c->holds.checked_at = c->now;
     for (size_t i = c->holds.list.len; i-- > 0;) {
         struct hold *hold = c->holds.list.ptr[i];
-        if (c->disk == DISK_BLOCKED) { /* it may be waiting for a response */
+        if (is_slow) {
             hold->heard = c->now;
         }
         if (mono_diff_ms(c->now, hold->heard) > c->wire.lease_ms) {

@@ -38,7 +38,8 @@ struct holds {
     struct hold own;     /* only the setting, and warnings for the first command */
     struct mono idle_at; /* from then on it is unneeded without a hold */
     struct mono closing_since;
-    struct err farewell; /* what clients are sent when it closes */
+    struct mono checked_at; /* for silent commands */
+    struct err farewell;    /* what clients are sent when it closes */
     uv_timer_t timer;
 };
 
