@@ -122,10 +122,10 @@ say_removed(const json_t *what, const char *versions, bool dry_run, struct strbu
 }
 
 /* Checks all cells first, so that a refusal does not leave half a matrix. */
-static enum err_code remove_cells(const struct where *where,
-                                  const json_t *matrix,
-                                  const char *versions,
-                                  struct err *err)
+static enum err_code remove_matrix(const struct where *where,
+                                   const json_t *matrix,
+                                   const char *versions,
+                                   struct err *err)
 {
     const char *id = json_text(matrix, "run");
     AUTO_JSON json_t *args = json_pack("{sssb}", "ref", id, "all", true);
@@ -147,12 +147,30 @@ static enum err_code remove_cells(const struct where *where,
                 json_text(cell, "name"), id);
         }
     }
+    /* Other users than the home's owner, and earlier releases, remove cell by cell. */
+    bool is_removed = code == ERR_OK && remove_one(where, matrix, err) == ERR_OK;
     for (size_t i = 0; i < json_array_size(cells) && code == ERR_OK; i++) {
-        AUTO_JSON json_t *what =
-            json_object_with("run", json_text(json_array_get(cells, i), "id"));
-        code = remove_one(where, what, err);
+        const char *cell = json_text(json_array_get(cells, i), "id");
+        AUTO_JSON json_t *what = json_object_with("run", cell);
+        if (!is_removed) {
+            code = remove_one(where, what, err);
+        } else if (where->connect == NULL) {
+            agent_dirs_remove_checkpoints(where->home, cell);
+        }
     }
-    return code;
+    return code != ERR_OK || is_removed ? code : remove_one(where, matrix, err);
+}
+
+/* Where this is denied or unsupported, new data uses the space. */
+static void reclaim_space(const struct where *where)
+{
+    AUTO_JSON json_t *args = json_object();
+    struct err err = { 0 };
+    enum err_code code = where_call(where, "reclaim", args, NULL, &err);
+    if (code != ERR_OK && code != ERR_DENIED && code != ERR_UNSUPPORTED) {
+        output_say("warning: the database could not shrink: %s; winnow gc tries again",
+                   err.msg);
+    }
 }
 
 static int cmd_rm(const struct opts *opts)
@@ -167,9 +185,8 @@ static int cmd_rm(const struct opts *opts)
         enum err_code code = find_run(&where, opts->args[i], &found, &err);
         AUTO_FREE char *versions = dependent_versions(&where, found);
         if (!dry_run && strcmp(json_text(found, "kind"), "matrix") == 0) {
-            code = remove_cells(&where, found, versions, &err);
-        }
-        if (code == ERR_OK) {
+            code = remove_matrix(&where, found, versions, &err);
+        } else if (code == ERR_OK) {
             code = dry_run ? check_permission(&where, found, &err)
                            : remove_one(&where, found, &err);
         }
@@ -178,6 +195,9 @@ static int cmd_rm(const struct opts *opts)
             return output_fail(&err);
         }
         say_removed(found, versions, dry_run, &out);
+    }
+    if (!dry_run) {
+        reclaim_space(&where);
     }
     return output_flush(&out);
 }
@@ -233,6 +253,9 @@ static int cmd_gc(const struct opts *opts)
     }
     if (!dry_run && where.connect == NULL) {
         agent_dirs_remove_stale_copies(where.home, false);
+    }
+    if (!dry_run) {
+        reclaim_space(&where);
     }
     if (format != OUTPUT_TABLE) {
         strbuf_reset(&out);

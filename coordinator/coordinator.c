@@ -175,6 +175,16 @@ static void item_fini(const struct item *item)
     }
 }
 
+static void on_failed(void *ctx, const struct err *cause);
+
+static void load_curves(struct coordinator *c)
+{
+    struct err err;
+    if (wiring_load_curves(c->engine, c->home, &err) != ERR_OK) {
+        on_failed(c, &err);
+    }
+}
+
 /* Works off what was in the inbox when it began. After a failure of the store nothing
  * is stepped any more: memory must not run ahead of what can be written. */
 static void run_items(struct coordinator *c)
@@ -186,6 +196,7 @@ static void run_items(struct coordinator *c)
         const struct item *item = &c->current.items.ptr[i];
         if (!c->failed) {
             item_run(c, item);
+            load_curves(c);
         } else if (item->kind == ITEM_CALL) {
             call_refuse(item->as.call);
         } else if (item->kind == ITEM_POSTING) {

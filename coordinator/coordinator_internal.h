@@ -73,7 +73,6 @@ enum link_kind {
 /* See removals.c. */
 struct removals {
     struct removal *removal; /* NULL: none */
-    bool is_sweep;           /* that the engine hides */
     bool written;            /* it is with the writer */
     uint64_t peer, id;       /* who waits for the answer */
 };

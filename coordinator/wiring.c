@@ -58,8 +58,9 @@ static struct engine_config config_of(const struct wiring_options *options)
  * events. */
 struct curve_feed {
     struct engine *engine;
-    struct store *store; /* one of these two */
+    struct store *store; /* one of these three */
     struct store_reader *reader;
+    const char *home;
     enum err_code code;
     struct err *err;
 };
@@ -72,6 +73,9 @@ static void feed_curve(void *ctx, const struct engine_curve *curve)
                              .attempt = curve->key.attempt,
                              .metric = curve->metric,
                              .upto = curve->upto };
+    if (feed->code == ERR_OK && feed->store == NULL && feed->reader == NULL) {
+        feed->code = store_reader_open(feed->home, &feed->reader, feed->err);
+    }
     if (feed->code != ERR_OK) {
         return;
     }
@@ -83,6 +87,15 @@ static void feed_curve(void *ctx, const struct engine_curve *curve)
                             points.steps.len);
     }
     curve_points_fini(&points);
+}
+
+enum err_code
+wiring_load_curves(struct engine *engine, const char *home, struct err *err)
+{
+    struct curve_feed feed = { .engine = engine, .home = home, .err = err };
+    engine_each_curve(engine, feed_curve, &feed);
+    store_reader_close(feed.reader);
+    return feed.code;
 }
 
 enum err_code wiring_engine(struct store *store,

@@ -58,4 +58,8 @@ enum err_code wiring_engine_of_few(struct store_reader *reader,
                                    struct engine **out,
                                    struct err *err) MUST_USE;
 
+/* Gives a started engine the curves of sweeps that have just been continued. */
+enum err_code
+wiring_load_curves(struct engine *engine, const char *home, struct err *err) MUST_USE;
+
 #endif

@@ -16,6 +16,7 @@
 #include "core/work_files.h"
 #include "store/access/access.h"
 #include "store/journal/journal.h"
+#include "store/reclaim.h"
 #include "store/reserve.h"
 #include "store/store_internal.h"
 
@@ -291,6 +292,21 @@ static void roll_back(struct store *store)
     store->policy_stale = true;
 }
 
+enum err_code store_commit(struct store *store, struct err *err)
+{
+    int commits = store->wal.commits;
+    stmt_do(stmt_use(&store->db, SQL_COMMIT));
+    enum err_code code = db_end(&store->db, err);
+    int frames = store->wal.commits != commits ? store->wal.pages : -1;
+    if (store->shared != NULL) {
+        code = wal_capture_conclude(store->shared->capture, code, frames, err);
+    }
+    if (code != ERR_OK) {
+        roll_back(store);
+    }
+    return code;
+}
+
 /* Nothing is written after the first failure, and then nothing is committed. */
 static enum err_code
 apply_all(struct store *store, const struct store_batch *batch, struct err *err)
@@ -314,13 +330,7 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
     removal_write(store, batch->removal);
     store_policy(store); /* a failure to load it must fail the batch */
     logs_sync(&store->logs);
-    int commits = store->wal.commits;
-    stmt_do(stmt_use(db, SQL_COMMIT));
-    enum err_code code = db_end(db, err);
-    int frames = store->wal.commits != commits ? store->wal.pages : -1;
-    return store->shared != NULL
-               ? wal_capture_conclude(store->shared->capture, code, frames, err)
-               : code;
+    return store_commit(store, err);
 }
 
 /* Readers learn from the lock that the disk is full. */
@@ -368,8 +378,6 @@ write_once(struct store *store, const struct store_batch *batch, struct err *err
             policy_unref(*batch->policy);
             *batch->policy = policy_ref(store->policy);
         }
-    } else {
-        roll_back(store);
     }
     return code;
 }
@@ -400,6 +408,9 @@ store_write(struct store *store, const struct store_batch *batch, struct err *er
     }
     if (code == ERR_FULL && batch->removal != NULL) {
         code = write_without_removal(store, batch, &why);
+    }
+    if (code == ERR_OK && batch->removal != NULL && batch->removal->code == ERR_OK) {
+        code = reclaim_after(store, batch->removal, &why);
     }
     return store_conclude(code, &why, err);
 }

@@ -2,8 +2,8 @@
 /* remove.c – removes runs and experiments permanently.
  *
  * All rows are deleted in the batch's transaction, so a crash leaves all or nothing;
- * files are deleted after the commit. Other writes wait meanwhile: a sweep of 10,000
- * trials takes about a second.
+ * files and metric points (reclaim.c) are deleted after the commit. Other writes wait
+ * meanwhile: a sweep of 10,000 trials takes about a second.
  *
  * The runs to delete are collected in the temporary table `gone`. A trigger records in
  * `meta` when a run was marked deleted. Stores of any version may lack the trigger, so
@@ -50,6 +50,11 @@ void removal_fini(struct removal *removal)
     vec_fini(&removal->logs);
 }
 
+bool removal_takes_cells(const struct removal *removal)
+{
+    return removal->who.kind == PRINCIPAL_OWNER;
+}
+
 /* ---- what may not go ---- */
 
 static struct err *refuse(struct removal *removal, enum err_code code)
@@ -93,6 +98,7 @@ static void check_below(struct store *store, uint64_t root, struct removal *remo
     static const char nested[] = "SELECT experiment FROM runs WHERE id IN gone"
                                  " AND kind = 1 AND name = ? AND parent IN gone";
     struct stmt *row = stmt_of(&store->db, SQL_GONE_SWEEPS, root);
+    bind_i64(row, removal_takes_cells(removal));
     if (stmt_next(row)) {
         IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
                            "sweep '%s' is nested under it: remove that sweep first",
@@ -261,6 +267,9 @@ void removal_write(struct store *store, struct removal *removal)
     }
     vec_reset(&removal->logs); /* of a try before, when the disk was full */
     removal->code = ERR_OK;
+    if (removal->reclaims) {
+        return;
+    }
     if (removal->run_id.hex[0] == '\0') {
         remove_experiment(store, removal);
         return;

@@ -73,6 +73,7 @@ struct db {
     struct stmt stmts[SQL_NR];
     char *facts_text; /* the sweep file that `facts` were read from; NULL: none yet */
     struct sweep_facts facts;
+    int64_t recent_sweep; /* of the trial that was last found by its id */
 };
 
 /* sweep_facts_of, which remembers the last file: a query may ask for each trial. */

@@ -76,11 +76,12 @@ static enum err_code make_file(const char *path, struct err *err)
     return error == 0 ? ERR_OK : err_set_errno(err, error, "cannot open '%s'", path);
 }
 
-/* For SQL_EVENTS_OF_TRIAL and SQL_EVENTS_OF_JOBS. What happens to trials is not in
- * them, so they cost trials nothing. */
+/* For SQL_SWEEP_REVISIONS, SQL_EVENTS_OF_TRIAL and SQL_EVENTS_OF_JOBS. What happens to
+ * trials is not in them, so they cost trials nothing. */
 static const char events_index[] =
     "CREATE INDEX IF NOT EXISTS events_seldom ON events (kind) WHERE " SQL_EVENTS_RARE
-    "; CREATE INDEX IF NOT EXISTS events_jobs ON events (kind) WHERE " SQL_EVENTS_JOBS;
+    "; CREATE INDEX IF NOT EXISTS events_jobs ON events (kind) WHERE " SQL_EVENTS_JOBS
+    "; CREATE INDEX IF NOT EXISTS events_sweeps ON events (run) WHERE kind = 2";
 
 static enum err_code open_local(struct store *store, struct err *err)
 {
@@ -137,6 +138,9 @@ static enum err_code prepare_db(struct store *store, struct err *err)
     struct db *db = &store->db;
     int64_t version = 0;
     DB_TRY(db, db_exec(db, writer_pragmas, &db->failure));
+    if (store->shared != NULL) { /* a page of zeros takes no space in the journal */
+        DB_TRY(db, db_exec(db, "PRAGMA secure_delete = ON", &db->failure));
+    }
     DB_TRY(db, point_table_open(db, &store->points, &db->failure));
     DB_TRY(db, db_number(db, "PRAGMA user_version", &version, &db->failure));
     store_prepare_schema(db);

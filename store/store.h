@@ -131,6 +131,7 @@ track_op_parse(json_t *args, struct track_op **out, struct err *err) MUST_USE;
 struct removal {
     struct run_id run_id; /* empty: an experiment … */
     int64_t experiment;   /* … this one */
+    bool reclaims; /* it removes nothing, and returns the space of earlier removals */
     struct principal who; /* for the audit log */
     /* the outcome: */
     enum err_code code;
@@ -139,6 +140,8 @@ struct removal {
     VEC(struct run_id) logs; /* whose folders go with the commit */
 };
 void removal_fini(struct removal *removal);
+/* Whether a matrix goes with its cells. Other users need a permission for each one. */
+bool removal_takes_cells(const struct removal *removal);
 
 /* As store_apply; behind the records it carries out requests that write, in order, in
  * the same transaction. Each has an outcome of its own, which counts once this returned

@@ -492,4 +492,7 @@ void uuid_from_hex(const char *hex, uint8_t bytes[16]);
 /* A column with an id as digits; false: it has none, and they stay as they are. */
 bool col_uuid(struct stmt *row, int column, char hex[33]);
 
+/* Commits the open transaction, or rolls it back after any failure. */
+enum err_code store_commit(struct store *store, struct err *err) MUST_USE;
+
 #endif

@@ -3,18 +3,14 @@
 """Compares keeping and fetching large models with writing and hashing them once."""
 
 import argparse
-import contextlib
-import ctypes
 import os
-import resource
 import statistics
 import subprocess
 import tempfile
-import time
 from pathlib import Path
 
-PR_SET_CHILD_SUBREAPER = 36
-BLOCKS_PER_MIB = 2048
+from command_cost import Cost, cost_of
+
 # Each trial is better than the previous one, so any model may have to be stored.
 SWEEP = """sweep: 1
 name: s
@@ -33,23 +29,13 @@ TASKS = {
         '"$WINNOW" artifacts s/best --to ../fetched',
         "cp --sparse=never --reflink=never model.pt copy.pt; openssl dgst -sha256 copy.pt"),
 }
-Cost = tuple[float, float, float]  # CPU seconds, wall seconds, MiB written
 
 
 def measure(command: str, project: Path, mib: int) -> Cost:
-    """Includes the processes that outlive the command."""
     # A virtual machine's first use of a page is slow, which would penalize the first command.
     with tempfile.TemporaryFile() as file:
         file.writelines([bytes(1 << 20)] * (2 * mib))
-    before, start = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
-    subprocess.run(["sh", "-ec", command], cwd=project, check=True, stdin=subprocess.DEVNULL,
-                   capture_output=True)
-    with contextlib.suppress(ChildProcessError):
-        while True:
-            os.wait()
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return (after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime,
-            time.monotonic() - start, (after.ru_oublock - before.ru_oublock) / BLOCKS_PER_MIB)
+    return cost_of(command, project)
 
 
 def run_round(mib: int) -> dict[str, Cost]:
@@ -74,7 +60,6 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="number of rounds (default 3)")
     args = parser.parse_args()
     os.environ["WINNOW"] = str(args.build.resolve() / "winnow")
-    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     rounds = [run_round(args.mib) for _ in range(args.rounds)]
     print("| winnow / baseline | CPU, s | wall time, s | written, MiB |\n| --- | --- | --- | --- |")
     for task, pair in TASKS.items():

@@ -531,6 +531,9 @@ static enum err_code dispatch_once(const struct where *where,
     bool is_absent = code == ERR_CLOSED;
     if (code == ERR_OK) {
         code = client_request(client, verb, args, out, &why);
+        while (code == ERR_TIMEOUT && verb_get(verb_id_of(verb))->is_slow) {
+            code = client_keep_waiting(client, out, &why);
+        }
         is_absent = code == ERR_CLOSED && client_was_missed(client);
     }
     client_close(client);

@@ -4,6 +4,7 @@
 #include "client/reports/html_report.h"
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "client/connection/where.h"
 #include "coordinator/http/http.h"
 #include "core/spec/sweep_spec.h"
@@ -18,8 +19,13 @@
 /* Nested runs listed for one trial. */
 #define CHILDREN_MAX   1000
 #define RUN_CURVES_MAX 200
-#define CURVE_POINTS   300
-#define OUTPUT_BYTES   INT64_C(65536)
+/* The trials' curves share so many points. */
+#define REPORT_POINTS    60000
+#define CURVE_POINTS_MIN 10
+#define CURVE_POINTS_MAX 300
+/* Other logs than those of the first trials and the failed ones get a quarter. */
+#define LONG_OUTPUTS 5
+#define OUTPUT_BYTES INT64_C(65536)
 /* As the page requests them for its plots. */
 #define ALL_CURVES_MAX      1000
 #define ALL_CURVES_POINTS   50
@@ -111,23 +117,36 @@ static void add_plots(struct page_data *report)
     add_part(report, "allocation", NULL);
 }
 
-static void add_curve(struct page_data *report, const char *run, const char *metric)
+/* As rows of step, value and milliseconds since the first point. The extremes stay. */
+static void add_curve(struct page_data *report,
+                      const char *run,
+                      const char *metric,
+                      uint64_t points_max)
 {
     AUTO_JSON json_t *request = json_object_with("metric_key", metric);
     AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
-    json_t *response = NULL;
+    AUTO_JSON json_t *response = NULL;
     struct err err = { 0 };
-    json_t *runs = json_array();
-    json_push(runs, json_string(run));
-    json_put(request, "run_ids", runs);
-    json_put_i64(request, "max_results", CURVE_POINTS);
-    if (look_track(report->look, EP_METRIC_HISTORY_INTERVAL, request, &response, &err)
-        == ERR_OK) {
-        json_put(report->responses, key, response);
+    json_put_str(request, "run_id", run);
+    json_put_i64(request, "max_points", (int64_t)points_max);
+    if (look_track(report->look, EP_METRIC_HISTORY, request, &response, &err)
+        != ERR_OK) {
+        return;
     }
+    const json_t *points = json_object_get(response, "metrics");
+    json_int_t start = json_int(json_array_get(points, 0), "timestamp");
+    json_t *rows = json_array();
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        const json_t *point = json_array_get(points, i);
+        json_push(rows, json_pack("[IOI]", (json_int_t)json_int(point, "step"),
+                                  json_object_get(point, "value"),
+                                  json_int(point, "timestamp") - start));
+    }
+    json_put(report->responses, key, rows);
 }
 
-static void add_details(struct page_data *report, const json_t *trial)
+static void
+add_details(struct page_data *report, const json_t *trial, int64_t output_bytes)
 {
     const char *run = json_text(trial, "run_id");
     long long number = json_int(trial, "number");
@@ -137,7 +156,7 @@ static void add_details(struct page_data *report, const json_t *trial)
     const json_t *details =
         add_response(report, page, "show", json_object_with("ref", name));
     json_t *log = json_object_with("run", name);
-    json_put_i64(log, "limit", OUTPUT_BYTES);
+    json_put_i64(log, "limit", output_bytes);
     add_response(report, output, "log", log);
     AUTO_FREE char *latest = mem_printf("%s/metrics", page);
     add_response(report, latest, "metrics", json_object_with("run", name));
@@ -155,11 +174,15 @@ static void add_details(struct page_data *report, const json_t *trial)
     /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
     json_t *metrics = (json_t *)(uintptr_t)json_object_get(details, "metrics");
     size_t curves = 0;
+    uint64_t all = min_u64(json_array_size(report->trials), DETAILS_MAX)
+                   * json_object_size(metrics);
+    uint64_t points =
+        min_u64(CURVE_POINTS_MIN + REPORT_POINTS / (all + 1), CURVE_POINTS_MAX);
     json_object_foreach(metrics, metric, value)
     {
         if (strncmp(metric, "system/", strlen("system/")) != 0
             && curves++ < RUN_CURVES_MAX) {
-            add_curve(report, run, metric);
+            add_curve(report, run, metric, points);
         }
     }
 }
@@ -264,12 +287,13 @@ static enum err_code read_report(struct page_data *report, struct err *err)
     add_plots(report);
     size_t len = json_array_size(report->trials);
     for (size_t i = 0; i < len && i < DETAILS_MAX; i++) {
-        add_details(report, json_array_get(report->trials, i));
+        add_details(report, json_array_get(report->trials, i),
+                    i < LONG_OUTPUTS ? OUTPUT_BYTES : OUTPUT_BYTES / 4);
     }
     AUTO_JSON json_t *failed =
         read_trials(report, "state = 'failed'", "number", FAILED_MAX, err);
     for (size_t i = 0; i < json_array_size(failed); i++) {
-        add_details(report, json_array_get(failed, i));
+        add_details(report, json_array_get(failed, i), OUTPUT_BYTES);
     }
     return failed != NULL ? ERR_OK : err->code;
 }

@@ -182,9 +182,10 @@ struct engine_curve {
 };
 
 /* After replay: names what early stopping needs of finished trials, and of those that
- * may go on from a checkpoint; the parts of one trial in order. */
+ * may go on from a checkpoint; the parts of one trial in order. A sweep that has ended
+ * needs nothing until it is continued, so call this again after each event. */
 typedef void (*engine_curve_fn)(void *ctx, const struct engine_curve *curve);
-void engine_each_curve(const struct engine *engine, engine_curve_fn fn, void *ctx);
+void engine_each_curve(struct engine *engine, engine_curve_fn fn, void *ctx);
 /* Gives the points asked for, in the order in which they were reported. Also while only
  * replaying. */
 void engine_replay_curve(struct engine *engine,
@@ -235,13 +236,13 @@ size_t engine_attempts_live(const struct engine *engine);
 
 /* Removing a sweep for good: from the first call on nobody finds it, and the second one
  * forgets it, or shows it again. The caller removes what the store has of it between
- * them. *found_out: it is a sweep. ERR_STATE: it has not come to its end; ERR_AGAIN:
- * its sampler looks at it. */
+ * them. `with_cells`: the run may be a matrix. ERR_STATE: it has not come to its end;
+ * ERR_AGAIN: its sampler looks at it. */
 enum err_code engine_remove_begin(struct engine *engine,
                                   const char *run_id,
-                                  bool *found_out,
+                                  bool with_cells,
                                   struct err *err) MUST_USE;
-void engine_remove_end(struct engine *engine, const char *run_id, bool removed);
+void engine_remove_end(struct engine *engine, bool removed);
 
 /* What is known of all trials of a sweep whose records were left out, but for some. */
 struct engine_others {

@@ -333,7 +333,8 @@ struct stopping {
     VEC(double) finished_losses;           /* their objective, less is better */
     VEC(struct curve_part) finished_parts; /* in the order of all_finished */
     struct standby standby;                /* trials that may be promoted */
-    /* not recorded, see engine_promote.c: */
+    bool lacks_curves;                     /* they are still only in the store */
+                                           /* not recorded, see engine_promote.c: */
     struct promotion_cache *promotions; /* owned; NULL: no trial was on standby yet */
     VEC(struct left_files) let_go;      /* whose agents must be notified */
     /* … and engine_limits.c: */
@@ -648,6 +649,7 @@ struct engine {
     struct mono now;
     struct wall wall;
     int64_t clock_offset_ms; /* of wall from now, at the newest REC_SESSION */
+    bool needs_curves;       /* a sweep that lacks them was continued */
     bool started;            /* EV_START was taken … */
     struct mono began;       /* … then */
     bool disk_full;

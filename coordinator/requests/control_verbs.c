@@ -286,7 +286,7 @@ enum err_code on_remove(const struct request *request, struct err *err)
     struct json_reader r = json_reader(request->args, err);
     bool dry_run = false;
     json_read_opt_bool(&r, "dry_run", &dry_run);
-    struct removal *removal = removal_read(&r);
+    struct removal *removal = removal_read(request->verb, &r);
     if (removal == NULL) {
         return r.code;
     }

@@ -345,7 +345,7 @@ static enum err_code offline_remove(const struct offline_request *request,
     }
     struct store *store = NULL;
     struct json_reader r = json_reader(request->args, err);
-    struct removal *removal = removal_read(&r);
+    struct removal *removal = removal_read(request->verb, &r);
     if (removal == NULL) {
         return r.code;
     }

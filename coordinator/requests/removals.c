@@ -14,8 +14,11 @@
 #include "store/reserve.h"
 #include "store/store.h"
 
-struct removal *removal_read(struct json_reader *r)
+struct removal *removal_read(const char *verb, struct json_reader *r)
 {
+    if (strcmp(verb, "reclaim") == 0) {
+        return mem_dup(&(struct removal){ .reclaims = true }, sizeof(struct removal));
+    }
     const char *run = NULL;
     int64_t experiment = 0;
     json_read_opt_str(r, "run", &run);
@@ -56,19 +59,18 @@ enum err_code removals_add(struct coordinator *c,
                            struct err *err)
 {
     struct removals *removals = &c->removals;
-    bool is_sweep = false;
+
     enum err_code code =
         removals->removal != NULL
             ? err_set(err, ERR_AGAIN,
                       "another removal is in progress; try again when it has finished")
-            : engine_remove_begin(c->engine, removal->run_id.hex, &is_sweep, err);
+            : engine_remove_begin(c->engine, removal->run_id.hex,
+                                  removal_takes_cells(removal), err);
     if (code != ERR_OK) {
         removal_destroy(removal);
         return code;
     }
-    *removals = (struct removals){
-        .removal = removal, .is_sweep = is_sweep, .peer = peer, .id = id
-    };
+    *removals = (struct removals){ .removal = removal, .peer = peer, .id = id };
     coordinator_wake(c);
     return ERR_OK;
 }
@@ -94,10 +96,7 @@ void removals_committed(struct coordinator *c)
         return;
     }
     c->removals = (struct removals){ .removal = NULL };
-    if (done.is_sweep) {
-        engine_remove_end(c->engine, done.removal->run_id.hex,
-                          done.removal->code == ERR_OK);
-    }
+    engine_remove_end(c->engine, done.removal->code == ERR_OK);
     struct session *session = sessions_find(&c->sessions, done.peer);
     if (session != NULL) {
         AUTO_FREE char *text = removal_print(done.removal);

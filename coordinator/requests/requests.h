@@ -30,7 +30,7 @@ struct removal;
 
 /* {"run": ID} or {"experiment": ID}, for a command line that has the home alone too.
  * Owned; NULL after an error of the reader. */
-struct removal *removal_read(struct json_reader *r);
+struct removal *removal_read(const char *verb, struct json_reader *r);
 /* The response to the removal request; owned. */
 char *removal_print(const struct removal *removal);
 
@@ -207,6 +207,7 @@ struct request_row {
     const char *name;
     enum policy_action action;
     enum verb_object object;
+    bool is_slow; /* its response may take minutes */
     bool is_query;
     bool is_streamed; /* over HTTP, because the response may be a list of any length */
     const char *fields; /* for the OpenAPI description, separated by spaces; or NULL */

@@ -362,8 +362,18 @@ enum err_code journal_writer_commit(struct journal_writer *writer,
 /* Drops the pages that were added since the last commit. */
 void journal_writer_abort(struct journal_writer *writer);
 
+/* Between transactions: the next commit starts one. */
+void journal_writer_request_compaction(struct journal_writer *writer);
+void journal_writer_await_compaction(struct journal_writer *writer);
 /* The error of the last compaction, once. The journal is complete without it. */
 enum err_code journal_writer_compaction_error(struct journal_writer *writer,
                                               struct err *err) MUST_USE;
+
+/* ---- free_pages.c: the unused pages of a database file, whose content SQLite never
+ * reads. */
+
+/* For a file of `pages` pages with an empty WAL. Returns a flag for each page number,
+ * starting at 1; owned. None is set if the list is damaged. */
+bool *free_pages_read(int db_fd, uint32_t pages) MUST_USE;
 
 #endif

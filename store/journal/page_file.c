@@ -191,7 +191,11 @@ add_all_pages(struct page_writer *writer, int db_fd, struct err *err)
     }
     uint32_t pages = (uint32_t)((uint64_t)status.st_size / DB_PAGE_BYTES);
     enum err_code code = ERR_OK;
+    AUTO_FREE bool *is_free = free_pages_read(db_fd, pages);
     for (uint32_t number = 1; number <= pages && code == ERR_OK; number++) {
+        if (is_free[number]) {
+            continue;
+        }
         code = read_all_at(db_fd, page, sizeof page, page_offset(number))
                        == (ssize_t)sizeof page
                    ? page_writer_add(writer, number, page, pages, err)

@@ -29,6 +29,7 @@ struct journal_writer {
     struct page_writer *segment; /* NULL: the next transaction starts a new one */
     bool has_pages;              /* not yet committed */
     uint32_t db_pages;
+    bool wants_compaction;
     struct compaction compaction;
 };
 
@@ -78,13 +79,14 @@ static bool is_compaction_due(struct journal_writer *writer)
     const struct segments_size *size = &writer->size;
     bool grown = size->segment_bytes > JOURNAL_COMPACT_BYTES_LEAST
                  && size->segment_bytes > size->snapshot_bytes;
-    return (grown || size->segments > JOURNAL_SEGMENTS_MAX)
+    return (grown || writer->wants_compaction || size->segments > JOURNAL_SEGMENTS_MAX)
            && !is_compacting(&writer->compaction);
 }
 
 static void start_compaction(struct journal_writer *writer)
 {
     struct compaction *compaction = &writer->compaction;
+    writer->wants_compaction = false;
     compaction->id = writer->id;
     atomic_store(&compaction->done, false);
     compaction->started =
@@ -94,6 +96,14 @@ static void start_compaction(struct journal_writer *writer)
         .segment_bytes = writer->end.bytes,
         .segments = 1,
     };
+}
+
+void journal_writer_await_compaction(struct journal_writer *writer)
+{
+    if (writer->compaction.started) {
+        pthread_join(writer->compaction.thread, NULL);
+        writer->compaction.started = false;
+    }
 }
 
 enum err_code journal_writer_compaction_error(struct journal_writer *writer,
@@ -121,6 +131,14 @@ static void close_segment(struct journal_writer *writer)
 {
     page_writer_close(mem_take(&writer->segment));
     writer->has_pages = false;
+}
+
+void journal_writer_request_compaction(struct journal_writer *writer)
+{
+    journal_writer_await_compaction(writer);
+    close_segment(writer);
+    writer->compaction.result.code = ERR_OK;
+    writer->wants_compaction = true;
 }
 
 /* What a failed write left in the file is unknown, so the segment is not continued. */
@@ -204,9 +222,7 @@ void journal_writer_destroy(struct journal_writer *writer)
         return;
     }
     close_segment(writer);
-    if (writer->compaction.started) {
-        pthread_join(writer->compaction.thread, NULL);
-    }
+    journal_writer_await_compaction(writer);
     mem_free(writer->journal);
     mem_free(writer->scratch_path);
     mem_free(writer);

@@ -44,9 +44,10 @@ static const struct {
       "SELECT s.id FROM sweeps s LEFT JOIN (SELECT sweep, max(revision) AS last,"
       " count(*) AS n FROM sweep_revisions GROUP BY sweep) m ON m.sweep = s.id"
       " LEFT JOIN sweep_revisions v ON v.sweep = s.id AND v.revision = m.last"
+      " LEFT JOIN (SELECT sweep, count(*) AS n FROM events WHERE kind IN (2, 17)"
+      " GROUP BY sweep) e ON e.sweep = s.id"
       " WHERE v.text IS NOT s.text OR v.mlproject IS NOT s.mlproject OR m.n <> m.last"
-      " OR m.n <> (SELECT count(*) FROM events e WHERE e.sweep = s.id AND e.kind IN"
-      " (2, 17))" },
+      " OR m.n IS NOT e.n" },
     { "attempts that ended more than once: run",
       "SELECT run FROM events WHERE kind = 11 GROUP BY run, attempt"
       " HAVING count(*) > 1" },

@@ -142,4 +142,7 @@ void reports_put_finding(const struct subject *subject,
  * config file. */
 void put_command(struct store_reader *reader, json_t *trial, uint64_t run);
 
+/* query_warnings.c. Owned; NULL if the sweep has all points of its trials. */
+char *thinning_warning(struct db *db, uint64_t sweep) MUST_USE;
+
 #endif

@@ -13,6 +13,7 @@
 #include "core/states.h"
 #include "core/work_files.h"
 #include "store/query/code_versions.h"
+#include "store/query/internal.h"
 #include "store/query/query_matrix.h"
 
 /* Trials that are read from each end of the sweep. */
@@ -297,6 +298,8 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, WARNING_REUSABLE, json_str(tags, TAG_FILES_REUSABLE));
     AUTO_JSON json_t *versions = code_versions_compare(&reader->db, &sweep, 1);
     put_first(warnings, WARNING_CODE_CHANGE, json_str(versions, "text"));
+    AUTO_FREE char *thinned = thinning_warning(&reader->db, sweep);
+    put_first(warnings, "thinned", thinned);
     sample.since_ms = program_edit_time(reader, sweep);
     AUTO_JSON json_t *trials = read_trials(&sample, false);
     size_t len = json_array_size(trials);
@@ -357,4 +360,15 @@ json_t *query_warnings(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_REF struct ref ref = ref_find_sweep(reader, text);
     return sweep_warnings(reader, ref.run);
+}
+
+char *thinning_warning(struct db *db, uint64_t sweep)
+{
+    int64_t trial = stmt_i64(stmt_of(db, SQL_THINNED_TRIAL, sweep), -1);
+    return trial < 0
+               ? NULL
+               : mem_printf("trial %lld logged more points than can be stored, so its "
+                            "curves were thinned; means and the other metrics at its "
+                            "best step may be inexact; log less often",
+                            (long long)trial);
 }

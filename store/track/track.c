@@ -277,9 +277,12 @@ static void read_run(struct stmt *row, struct track_run *out)
 }
 
 /* Trials have no index by id: their number is computed from it, for each sweep. */
-static void read_trial(struct db *db, struct track_run *out)
+static void
+read_trial(struct db *db, int64_t first, int64_t last, struct track_run *out)
 {
     struct stmt *sweeps = stmt_use(db, SQL_TRACK_SWEEPS);
+    bind_i64(sweeps, first);
+    bind_i64(sweeps, last);
     while (stmt_next(sweeps)) {
         struct run_id sweep = { { 0 } };
         uint32_t number = 0;
@@ -287,6 +290,7 @@ static void read_trial(struct db *db, struct track_run *out)
             && run_id_is_trial_of(&out->run_id, &sweep, &number)) {
             struct stmt *row = stmt_of(db, SQL_TRACK_TRIAL, col_u64(sweeps, 0));
             bind_i64(row, number);
+            db->recent_sweep = col_i64(sweeps, 2);
             stmt_end(sweeps);
             read_run(row, out);
             return;
@@ -307,7 +311,11 @@ struct track_run track_find_run(struct db *db, const char *id)
     bind_blob(row, uuid, sizeof uuid);
     read_run(row, &run);
     if (run.run == 0) {
-        read_trial(db, &run);
+        /* callers tend to go through sweeps in order */
+        read_trial(db, db->recent_sweep - 1, db->recent_sweep + 1, &run);
+    }
+    if (run.run == 0) {
+        read_trial(db, 0, INT64_MAX, &run);
     }
     return run;
 }

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/json_reader.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/num.h"
 #include "base/sort.h"
 #include "core/tracking/downsample.h"
@@ -256,8 +258,25 @@ static void bulk(struct track *t)
 
 struct steps {
     VEC(int64_t) all;  /* distinct steps of all runs, sorted in the end */
-    VEC(int64_t) ends; /* first and last of each run */
+    VEC(int64_t) ends; /* first and last of each run, and its extremes */
+    size_t extremes;   /* wanted of each run */
 };
+
+typedef VEC(struct sample) sample_list;
+
+static void keep_extremes(const sample_list *samples, struct steps *steps)
+{
+    struct downsample down;
+    downsample_init(&down, samples->len, DOWNSAMPLE_MIN + steps->extremes);
+    for (size_t i = 0; i < samples->len; i++) {
+        downsample_add(&down, samples->ptr[i]);
+    }
+    downsample_end(&down);
+    for (size_t i = 0; i < down.kept.len; i++) {
+        vec_push(&steps->ends, down.kept.ptr[i].step);
+    }
+    downsample_fini(&down);
+}
 
 static void collect_steps(struct track *t,
                           const struct track_run *run,
@@ -265,13 +284,18 @@ static void collect_steps(struct track *t,
                           struct steps *steps)
 {
     size_t before = steps->all.len;
+    AUTO_VEC sample_list samples = { 0 };
     struct stmt *row = history_open(t, run, part);
     while (stmt_next(row)) {
         int64_t step = col_i64(row, 2);
         if (steps->all.len == before || steps->all.ptr[steps->all.len - 1] != step) {
             vec_push(&steps->all, step);
         }
+        if (steps->extremes > 0) {
+            vec_push(&samples, sample_of(row));
+        }
     }
+    keep_extremes(&samples, steps);
     if (steps->all.len > before) {
         vec_push(&steps->ends, steps->all.ptr[before]);
         vec_push(&steps->ends, steps->all.ptr[steps->all.len - 1]);
@@ -348,6 +372,9 @@ static void interval(struct track *t)
     read_runs(t, "run_ids", asked);
     size_t steps_max = read_interval(t, &part);
     for (size_t i = 0; i < asked->len; i++) {
+        steps.extremes =
+            min_u64((uint64_t)json_int(t->request, "extremes"), INTERVAL_STEPS_MAX)
+            / asked->len;
         collect_steps(t, &asked->runs[i], &part, &steps);
     }
     if (db_ok(t->db)) {

@@ -248,6 +248,8 @@ static void take_effect(struct rig *rig, struct effect *effect)
     fail();
 }
 
+static void give_curve(void *ctx, const struct engine_curve *curve);
+
 void rig_step(struct rig *rig, struct event event)
 {
     struct effects effects = { 0 };
@@ -255,6 +257,7 @@ void rig_step(struct rig *rig, struct event event)
     event.now = mono_from_ms(rig->now_ms);
     event.wall = (struct wall){ rig->now_ms + rig->wall_ahead_ms };
     engine_step(rig->engine, &event, &effects);
+    engine_each_curve(rig->engine, give_curve, rig);
     engine_check(rig->engine);
     for (size_t i = 0; i < effects.list.len; i++) {
         take_effect(rig, &effects.list.ptr[i]);
@@ -301,6 +304,9 @@ static void give_curve(void *ctx, const struct engine_curve *curve)
     const struct rig *rig = ctx;
     VEC(int64_t) steps = { 0 };
     VEC(double) values = { 0 };
+    if (rig->on_curve != NULL) {
+        rig->on_curve(rig->curve_ctx, curve);
+    }
     for (size_t i = 0; i < rig->records.len; i++) {
         const struct record *record = rig->records.ptr[i];
         const struct rec_points *points = &record->as.points;

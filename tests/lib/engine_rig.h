@@ -30,6 +30,8 @@ struct rig_sent {
 };
 
 struct rig {
+    engine_curve_fn on_curve; /* sees those that the engine asks for; may be NULL */
+    void *curve_ctx;
     struct engine *engine;
     const struct sampler_registry *samplers; /* a change applies from rig_restart */
     const struct pruner_registry *pruners;

@@ -366,6 +366,7 @@ static void step(struct sim *sim, const struct event *event)
     }
     struct effects effects = { 0 };
     engine_step(coord->engine, event, &effects);
+    storage_curves(coord->storage, coord->engine);
     engine_check(coord->engine);
     oracle_holds_step(sim, event, &effects);
     sim->totals.steps++;

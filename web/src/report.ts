@@ -144,9 +144,9 @@ export function reported(report: Report, encoded: string, fields: URLSearchParam
   }
   if (path === "metrics/get-history-bulk-interval") {
     const metric = fields.get("metric_key") ?? "";
-    const curves = fields.getAll("run_ids").map((id) => report.answers[`curve ${id} ${metric}`]);
-    return { metrics: curves.flatMap((curve) =>
-      (curve as { metrics?: unknown[] } | undefined)?.metrics ?? []) };
+    return { metrics: fields.getAll("run_ids").flatMap((run_id) =>
+      ((report.answers[`curve ${run_id} ${metric}`] ?? []) as unknown[][])
+        .map(([step, value, timestamp]) => ({ run_id, step, value, timestamp }))) };
   }
   const whole = path + (fields.size > 0 ? "?" + fields.toString() : "");
   return report.answers[whole] ?? report.answers[path] ??

@@ -332,6 +332,7 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
         }
     }
     sweep->state = to;
+    engine->needs_curves |= sweep->stopping.lacks_curves;
     sweep->end = record->as.sweep_state.end;
     if (sweep_state_is_final(to) && sweep_promotes(sweep)) {
         sweep_end_standby(sweep);

@@ -8,19 +8,10 @@
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 
-#include "base/assert.h"
 #include "coordinator/engine/cells.h"
 
-enum err_code engine_remove_begin(struct engine *engine,
-                                  const char *run_id,
-                                  bool *found_out,
-                                  struct err *err)
+static enum err_code check_idle(const struct sweep *sweep, struct err *err)
 {
-    struct sweep *sweep = engine_sweep_by_run(engine, run_id);
-    *found_out = sweep != NULL;
-    if (sweep == NULL) {
-        return ERR_OK;
-    }
     const char *name = sweep->spec->name;
     if (!sweep_state_is_final(sweep->state)) {
         return err_set(err, ERR_STATE,
@@ -38,35 +29,48 @@ enum err_code engine_remove_begin(struct engine *engine,
                        "the sampler of sweep '%s' is still running; try again shortly",
                        name);
     }
-    sweep->leaving = true;
     return ERR_OK;
 }
 
-static struct sweep *find_leaving(const struct engine *engine, const char *run_id)
+enum err_code engine_remove_begin(struct engine *engine,
+                                  const char *run_id,
+                                  bool with_cells,
+                                  struct err *err)
 {
-    size_t pos = 0;
     void *item = NULL;
-    while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
+    for (size_t pos = 0; map_u64_next(&engine->sweeps, &pos, NULL, &item);) {
         struct sweep *sweep = item;
-        if (sweep->leaving && strcmp(sweep->run_id.hex, run_id) == 0) {
-            return sweep;
+        sweep->leaving = strcmp(sweep->run_id.hex, run_id) == 0
+                         || (with_cells && sweep->matrix != NULL
+                             && strcmp(sweep->matrix->id.hex, run_id) == 0);
+        enum err_code code = sweep->leaving ? check_idle(sweep, err) : ERR_OK;
+        if (code != ERR_OK) {
+            engine_remove_end(engine, false);
+            return code;
         }
     }
-    return NULL;
+    return ERR_OK;
 }
 
-void engine_remove_end(struct engine *engine, const char *run_id, bool removed)
+void engine_remove_end(struct engine *engine, bool removed)
 {
-    struct sweep *sweep = find_leaving(engine, run_id);
-    ASSERT(sweep != NULL);
-    if (!removed) {
-        sweep->leaving = false;
-        return;
+    VEC(void *) gone = { 0 };
+    void *item = NULL;
+    for (size_t pos = 0; map_u64_next(&engine->sweeps, &pos, NULL, &item);) {
+        struct sweep *sweep = item;
+        sweep->leaving &= removed;
+        if (sweep->leaving) {
+            vec_push(&gone, item);
+        }
     }
-    places_forget_sweep(engine, sweep);
-    if (sweep->matrix != NULL) {
-        cell_leave(engine, sweep);
+    for (size_t i = 0; i < gone.len; i++) {
+        struct sweep *sweep = gone.ptr[i];
+        places_forget_sweep(engine, sweep);
+        if (sweep->matrix != NULL) {
+            cell_leave(engine, sweep);
+        }
+        map_u64_del(&engine->sweeps, sweep->key);
+        sweep_destroy(sweep);
     }
-    map_u64_del(&engine->sweeps, sweep->key);
-    sweep_destroy(sweep);
+    vec_fini(&gone);
 }

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "base/sort.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
@@ -288,6 +289,12 @@ static struct prune_view view_of(const struct trial *trial)
     return view;
 }
 
+static size_t steps_up_to(const struct curve *curve, int64_t step)
+{
+    return step == INT64_MAX ? curve->len
+                             : lower_bound_i64(curve->steps, curve->len, step + 1);
+}
+
 /* ---- what may reach the front ---- */
 
 /* So many trials must have been as good in all before one is stopped: near the front is
@@ -357,14 +364,11 @@ static uint32_t count_as_good(const struct trial *trial,
     }
     for (size_t i = 0; rung == NULL && i < stopping->finished.len; i++) {
         const struct curve *curve = stopping->finished.ptr[i];
-        size_t len = curve->len;
-        while (len > 0 && curve->steps[len - 1] > verdict->step) {
-            len--;
-        }
+        size_t len = steps_up_to(curve, verdict->step);
         bool ends_worse = verdict->has_forecast
                           && stopping->finished_losses.ptr[i] > verdict->forecast;
         found +=
-            losses_least(curve->losses, len) <= verdict->value && !ends_worse
+            curve_least(curve, 0, len) <= verdict->value && !ends_worse
             && is_as_good(sweep->trials.ptr[stopping->finished_trials.ptr[i]], told);
     }
     return found;
@@ -632,10 +636,10 @@ void engine_judge(struct engine *engine,
      * shuffled folds, arrive out of order. */
     bool late_counts = attempt_gets_advice(attempt) && len > attempt->advice.points;
     attempt->advice.points = len;
-    for (size_t at = 0; at < len && attempt->stop == STOP_NONE; at++) {
-        int64_t step = trial->curve->steps[at];
-        if ((step > behind || (late_counts && at == len - 1))
-            && step >= trial->curve_from) {
+    size_t first = steps_up_to(trial->curve, behind);
+    first -= late_counts && first == len;
+    for (size_t at = first; at < len && attempt->stop == STOP_NONE; at++) {
+        if (trial->curve->steps[at] >= trial->curve_from) {
             judge_step(engine, attempt, at, judged, effects);
         }
     }
@@ -704,15 +708,25 @@ static void ask_joined(const struct asking *asking, const struct sweep *sweep)
     }
 }
 
-void engine_each_curve(const struct engine *engine, engine_curve_fn fn, void *ctx)
+void engine_each_curve(struct engine *engine, engine_curve_fn fn, void *ctx)
 {
     const struct asking asking = { .fn = fn, .ctx = ctx };
     size_t pos = 0;
     void *item = NULL;
-    while (map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
-        ask_finished(&asking, item); /* also one that is over may be reopened */
-        ask_joined(&asking, item);
+    while ((!engine->started || engine->needs_curves)
+           && map_u64_next(&engine->sweeps, &pos, NULL, &item)) {
+        struct sweep *sweep = item;
+        struct stopping *stopping = &sweep->stopping;
+        stopping->lacks_curves |= !engine->started;
+        if (stopping->lacks_curves
+            && (!sweep_state_is_final(sweep->state) || sweep->live > 0)) {
+            stopping->lacks_curves = false;
+            stopping->limits_changed |= engine->started;
+            ask_finished(&asking, sweep);
+            ask_joined(&asking, sweep);
+        }
     }
+    engine->needs_curves = false;
 }
 
 void engine_replay_curve(struct engine *engine,

@@ -110,6 +110,35 @@ mean_at(const run_curve *curve, const position_list *positions, double *value_ou
     return found > 0;
 }
 
+/* The same without reading the whole curve, unless several attempts make it up. */
+static bool read_mean_at(struct db *db,
+                         const struct result_run *run,
+                         int64_t key,
+                         const position_list *positions,
+                         double *value_out)
+{
+    struct joined_range range = joined_range(db, run->key);
+    size_t found = 0;
+    double sum = 0;
+    for (size_t i = 0; i < positions->len && range.from >= range.newest; i++) {
+        struct stmt *row = stmt_of(db, SQL_METRIC_AT_STEP, run->key);
+        bind_i64(row, key);
+        bind_i64(row, range.newest);
+        bind_i64(row, positions->ptr[i].step);
+        bind_u64(row, positions->ptr[i].rank);
+        while (stmt_next(row)) {
+            sum += col_f64(row, 0);
+            found++;
+        }
+    }
+    if (found > 0) {
+        *value_out = sum / (double)found;
+        return true;
+    }
+    AUTO_VEC run_curve curve = run_curve_read(db, run, key);
+    return mean_at(&curve, positions, value_out);
+}
+
 void run_metrics_each(const struct result_set *set,
                       const struct result_run *run,
                       run_metric_fn *visit,
@@ -137,8 +166,9 @@ void run_metrics_each(const struct result_set *set,
             continue;
         }
         if (has_steps || !has_own_latest(run)) {
-            AUTO_VEC run_curve curve = run_curve_read(db, run, col_i64(row, COL_KEY));
-            is_at_step = mean_at(&curve, &positions, &value) || !has_steps;
+            is_at_step =
+                read_mean_at(db, run, col_i64(row, COL_KEY), &positions, &value)
+                || !has_steps;
         }
         visit(ctx, col_text(row, COL_NAME), value, is_at_step);
     }

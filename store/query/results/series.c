@@ -97,7 +97,8 @@ static const struct run_point *point_from(const run_curve *curve, int64_t step)
 }
 
 /* All curves span the step. */
-static json_t *mean_at_step(struct reading *r, const curve_list *curves, int64_t step)
+static struct statistics
+statistics_at(struct reading *r, const curve_list *curves, int64_t step)
 {
     struct statistics stats = { 0 };
     for (size_t i = 0; i < curves->len; i++) {
@@ -112,6 +113,12 @@ static json_t *mean_at_step(struct reading *r, const curve_list *curves, int64_t
             statistics_add(&stats, value);
         }
     }
+    return stats;
+}
+
+static json_t *mean_at_step(struct reading *r, const curve_list *curves, int64_t step)
+{
+    struct statistics stats = statistics_at(r, curves, step);
     bool has_all = stats.count == curves->len;
     return json_pack("{sIsososI}", "x", (json_int_t)step, "mean",
                      has_all ? json_f64(statistics_mean(&stats)) : json_null(), "std",
@@ -138,10 +145,17 @@ static void average_curves(struct reading *r, const curve_list *curves, json_t *
     }
     const struct run_point *first = point_from(longest, from);
     size_t steps = (size_t)(point_from(longest, to) - first) + 1;
-    size_t len = steps < r->points_max ? steps : r->points_max;
-    for (size_t i = 0; i < len; i++) {
-        int64_t step = i + 1 == len ? to : first[i * (steps - 1) / (len - 1)].step;
-        json_push(points, mean_at_step(r, curves, step));
+    AUTO_FREE double *means = mem_alloc_array(steps, sizeof *means);
+    AUTO_FREE bool *keep = mem_alloc_array(steps, sizeof *keep);
+    for (size_t i = 0; i < steps; i++) {
+        struct statistics stats = statistics_at(r, curves, min_i64(first[i].step, to));
+        means[i] = stats.count == curves->len ? statistics_mean(&stats) : (double)NAN;
+    }
+    downsample(means, steps, r->points_max, keep);
+    for (size_t i = 0; i < steps; i++) {
+        if (keep[i]) {
+            json_push(points, mean_at_step(r, curves, min_i64(first[i].step, to)));
+        }
     }
 }
 

@@ -7,6 +7,7 @@
 #include "core/vocabulary.h"
 #include "store/query/budget.h"
 #include "store/query/code_versions.h"
+#include "store/query/internal.h"
 #include "store/query/query_matrix.h"
 
 #define TEXT_INIT STRBUF_INIT(SIZE_MAX / 2)
@@ -151,6 +152,13 @@ static void note_sweeps(struct result_table *table)
         add_note(table, mem_printf("%llu planned trial%s not started",
                                    (unsigned long long)missing,
                                    missing == 1 ? " has" : "s have"));
+    }
+    char *thinned = NULL;
+    for (size_t i = 0; i < table->set.sweeps.len && thinned == NULL; i++) {
+        thinned = thinning_warning(db, keys[i]);
+    }
+    if (thinned != NULL) {
+        add_note(table, thinned);
     }
     AUTO_JSON json_t *mixed = code_versions_compare(db, keys, table->set.sweeps.len);
     if (mixed != NULL) {

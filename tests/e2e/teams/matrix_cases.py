@@ -252,6 +252,7 @@ VERBS = {
     "ping": case(LOGIN),
     "version": case(LOGIN),
     "gc": case(OPERATE),
+    "reclaim": case(OPERATE),
     "blob": case(Need(HAVE_RUN, False), **EMPTY),
     "artifact_put": case(CREATE, **EMPTY),
     "artifact_bytes": case(READ, hash="{hash}", offset=0),

@@ -56,6 +56,7 @@ function useCurves(runs: CurvesOf[], metric: string, range: [number, number] | u
     let timer = 0;
     const look = async (): Promise<void> => {
       const fields: [string, string][] = [["metric_key", metric],
+        ["extremes", String(POINTS_MAX)],
         ["max_results", String(POINTS_MAX)], ...ids.split(",").map((id): [string, string] =>
           ["run_ids", id])];
       if (range !== undefined) {

@@ -364,8 +364,9 @@ static void test_a_late_point_stays_out_of_a_restored_curve(void **state)
     rig_step(&rig, (struct event){ .kind = EV_REPORT, .peer = 1, .as.report = end });
     begins(&rig, 1, key(0, 2), true);
     point(&rig, 1, key(0, 1), 3, 1, 0.9);
+    rig.on_curve = note_last_entry;
+    rig.curve_ctx = &last;
     rig_restart_stored(&rig);
-    engine_each_curve(rig.engine, note_last_entry, &last);
     assert_int_equal(last, 2);
     rig_fini(&rig);
 }

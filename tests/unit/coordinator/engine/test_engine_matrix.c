@@ -105,11 +105,12 @@ static void test_requests_reach_the_current_cells(void **state)
     assert_int_equal(rig.reply_code, ERR_STATE);
 
     struct run_id id = summary_of(&rig, "m.b").run_id;
-    bool found = false;
-    assert_int_equal(engine_remove_begin(rig.engine, PARENT, &found, NULL), ERR_OK);
-    assert_false(found);
-    assert_int_equal(engine_remove_begin(rig.engine, id.hex, &found, NULL), ERR_OK);
-    engine_remove_end(rig.engine, id.hex, true);
+    assert_int_equal(engine_remove_begin(rig.engine, PARENT, true, NULL), ERR_OK);
+    engine_remove_end(rig.engine, false);
+    assert_int_equal(engine_remove_begin(rig.engine, PARENT, false, NULL), ERR_OK);
+    engine_remove_end(rig.engine, true);
+    assert_int_equal(engine_remove_begin(rig.engine, id.hex, true, NULL), ERR_OK);
+    engine_remove_end(rig.engine, true);
     assert_int_equal(summary_of(&rig, "m").trials_total, 5);
     rig_fini(&rig);
 }

@@ -1,0 +1,82 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Results, pruning and plots of long curves are those of all their points."""
+
+import contextlib
+import json
+import math
+import random
+import re
+import sqlite3
+import statistics
+import urllib.request
+
+from lab import equal, main
+
+RUN = ("run", "s.yaml", "--http", "none", "--slots", "1")
+
+
+def write_sweep(lab, name, command, trials=1, **keys):
+    keys = {"sweep": 1, "name": name, "command": command, "objective": {"metric": "val"},
+            "space": {"x": {"float": [0, 1]}}, "search": {"sampler": "random", "seed": 1},
+            "budget": {"trials": trials}, **keys}
+    lab.write("s.yaml", "".join(f"{key}: {json.dumps(value)}\n" for key, value in keys.items()))
+
+
+def write_curve(lab, rng, steps):
+    rows = [(rng.random(), rng.random()) for _ in range(steps)]
+    lab.write("curve", "".join(f"step={i} val={a} test={b}\n" for i, (a, b) in enumerate(rows)))
+    return rows
+
+
+def every_read_equals_a_direct_computation(lab):
+    rng = random.Random(1)
+    for read in "last", "best", "min", "max", f"mean{rng.randint(2, 99)}", "mean100":
+        rows, goal = write_curve(lab, rng, rng.randint(55000, 70000)), rng.choice([min, max])
+        pick = {"best": goal, "min": min, "max": max}.get(read)
+        chosen = [pick(rows)] if pick else rows[-int(read[4:] or 1):]
+        write_sweep(lab, read + "-read", "sh -c 'cat curve' {x}",
+                    objective={"metric": "val", "read": read, "goal": goal.__name__})
+        assert "thinned" not in str(lab.winnow(*RUN))
+        metrics = lab.json("table", "last")[0]["metrics"]
+        for name, values in zip(("val", "test"), zip(*chosen)):
+            assert math.isclose(metrics[name]["mean"], statistics.fmean(values)), (read, name)
+
+
+def plots_keep_the_extremes(lab):
+    values = [row[0] for row in write_curve(lab, random.Random(2), 20000)]
+    write_sweep(lab, "s", "sh -c 'cat curve' {x}")
+    lab.winnow(*RUN)
+    run = lab.json("show", "s/0")["run_id"]
+    page = lab.winnow("report", "s", "-o", "-").out
+    report = json.loads(re.search("winnowReport=(.*?);</script>", page)[1])
+    url = lab.start("ui", "--http", "127.0.0.1:0").wait_out(r"http://[\d.:]+").group()
+    with urllib.request.urlopen(f"{url}/api/2.0/mlflow/metrics/get-history-bulk-interval?run_ids="
+                                f"{run}&metric_key=val&max_results=100&extremes=100") as response:
+        served = [point["value"] for point in json.load(response)["metrics"]]
+    for drawn in served, [row[1] for row in report["answers"][f"curve {run} val"]]:
+        assert len(drawn) <= 300
+        equal((min(drawn), max(drawn), drawn[-1]), (min(values), max(values), values[-1]))
+
+
+def a_thinned_curve_says_so(lab):
+    write_sweep(lab, "s", "echo val={x}")
+    lab.winnow(*RUN)
+    with contextlib.closing(sqlite3.connect(lab.path("home/store.db"))) as db, db:
+        db.execute("UPDATE attempts SET points_thinned = 12345")
+    assert "12345" in lab.winnow("show", "s/0").out
+    for command in "best", "table":
+        result = lab.winnow(command, "s")
+        assert "thinned" in result.out + result.err, result
+
+
+def a_continued_sweep_prunes_by_its_stored_curves(lab):
+    lab.write("t.sh", 'for i in 1 2 3; do echo "step=$i val=$1"; sleep 0.1; done')
+    for trials in 3, 8:
+        write_sweep(lab, "s", "sh t.sh {x}", trials, enqueue=[{"x": i / 1e6} for i in range(3)],
+                    stop={"pruner": "median", "startup_trials": 3})
+        lab.winnow(*RUN)
+    equal(lab.json("show", "s")["trials"]["pruned"], 5)
+
+
+main(every_read_equals_a_direct_computation, plots_keep_the_extremes, a_thinned_curve_says_so,
+     a_continued_sweep_prunes_by_its_stored_curves)
