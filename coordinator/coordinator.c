@@ -470,7 +470,7 @@ static struct uploads *make_uploads(struct coordinator *c, uint64_t quota_bytes)
 static void coordinator_free(struct coordinator *c)
 {
     tracking_fini(&c->tracking); /* the writer has ended: nobody else looks at them */
-    removal_destroy(c->removals.removal);
+    mem_free(c->removals.removal);
     vec_destroy_all(&c->pages, c->http_ops->destroy);
     holds_fini(c);
     coordinator_policy_close(c);

@@ -372,7 +372,7 @@ write_once(struct store *store, const struct store_batch *batch, struct err *err
     if (code == ERR_OK) {
         wal_room_make(&store->wal);
         artifacts_committed(store);
-        removal_committed(store, batch->removal);
+
         log_holes_make(&store->logs);
         if (batch->policy != NULL) {
             policy_unref(*batch->policy);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* reclaim.c – deletes the points of removed runs, and gives up the pages that this
- * frees.
+/* reclaim.c – deletes the logs and points of removed runs, and gives up the pages that
+ * this frees.
  *
  * People remove sweeps when their disk is full, but a transaction needs as much space
  * as it deletes, and VACUUM as much as it keeps. So points go in small transactions,
@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 
 #include "base/sys/dir.h"
+#include "base/sys/fsx.h"
 #include "store/journal/journal.h"
 #include "store/reserve.h"
 #include "store/store_internal.h"
@@ -25,11 +26,23 @@
 /* VACUUM copies them in memory, while other writes wait. */
 #define VACUUM_PAGES_MAX 65536
 
-/* ---- points ---- */
+/* ---- logs and points ---- */
+
+static void delete_logs(struct store *store)
+{
+    logs_forget(&store->logs);
+    struct stmt *row = stmt_use(&store->db, SQL_REMOVED_RUNS);
+    while (stmt_next(row)) {
+        AUTO_FREE char *path = fsx_path_join(store->logs.dir, col_text(row, 1));
+        if (run_id_is_valid(col_text(row, 1))) {
+            IGNORE_ERR(fsx_remove_tree(path, NULL), "nothing names it any more");
+        }
+    }
+}
 
 static uint64_t next_removed_run(struct db *db)
 {
-    return stmt_u64(stmt_use(db, SQL_REMOVED_RUN));
+    return stmt_u64(stmt_use(db, SQL_REMOVED_RUNS));
 }
 
 static enum err_code delete_chunk(struct store *store, int64_t points, struct err *err)
@@ -168,6 +181,7 @@ reclaim_after(struct store *store, struct removal *removal, struct err *err)
 {
     int64_t pages = 0;
     int64_t unused = 0;
+    delete_logs(store);
     enum err_code code = delete_points(store, err);
     bool shrinks =
         code == ERR_OK && removal->reclaims

@@ -11,7 +11,6 @@
 #include "store/store.h"
 
 #include "base/mem.h"
-#include "base/sys/fsx.h"
 #include "store/access/access.h"
 #include "store/matrix.h"
 #include "store/spared_runs.h"
@@ -43,11 +42,6 @@ void removal_open(struct db *db)
     if (db_ok(db) && there == 0 && db_exec(db, marks, NULL) != ERR_OK) {
         IGNORE_ERR(db_exec(db, "ROLLBACK", NULL), "it may not have begun");
     }
-}
-
-void removal_fini(struct removal *removal)
-{
-    vec_fini(&removal->logs);
 }
 
 bool removal_takes_cells(const struct removal *removal)
@@ -218,17 +212,6 @@ static void spare_models(struct store *store, const struct removal *removal)
     }
 }
 
-static void note_logs(struct store *store, struct removal *removal)
-{
-    struct stmt *row = stmt_use(&store->db, SQL_GONE_LOGS);
-    while (stmt_next(row)) {
-        struct run_id id = { { 0 } };
-        if (col_uuid(row, 0, id.hex)) {
-            vec_push(&removal->logs, id);
-        }
-    }
-}
-
 static void remove_rows(struct store *store)
 {
     static const enum sql_id steps[] = {
@@ -265,7 +248,6 @@ void removal_write(struct store *store, struct removal *removal)
     if (removal == NULL || !db_ok(&store->db)) {
         return;
     }
-    vec_reset(&removal->logs); /* of a try before, when the disk was full */
     removal->code = ERR_OK;
     if (removal->reclaims) {
         return;
@@ -281,25 +263,11 @@ void removal_write(struct store *store, struct removal *removal)
         audit_removal(&store->db, removal, NULL);
         stmt_do(stmt_use(&store->db, SQL_GONE_MODELS));
         spare_models(store, removal);
-        note_logs(store, removal);
+
         artifacts_release_gone(store);
         remove_rows(store);
         matrix_update_status(&store->db, matrix);
         sweeps_forget(store);
     }
     stmt_do(stmt_use(&store->db, SQL_GONE_CLEAR));
-}
-
-void removal_committed(struct store *store, struct removal *removal)
-{
-    if (removal == NULL || removal->logs.len == 0) {
-        return;
-    }
-    logs_forget(&store->logs);
-    for (size_t i = 0; i < removal->logs.len; i++) {
-        AUTO_FREE char *path = fsx_path_join(store->logs.dir, removal->logs.ptr[i].hex);
-        if (fsx_exists(path)) {
-            IGNORE_ERR(fsx_remove_tree(path, NULL), "nothing names it any more");
-        }
-    }
 }

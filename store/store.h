@@ -136,10 +136,8 @@ struct removal {
     /* the outcome: */
     enum err_code code;
     struct err err;
-    uint64_t runs;           /* that were removed */
-    VEC(struct run_id) logs; /* whose folders go with the commit */
+    uint64_t runs; /* that were removed */
 };
-void removal_fini(struct removal *removal);
 /* Whether a matrix goes with its cells. Other users need a permission for each one. */
 bool removal_takes_cells(const struct removal *removal);
 

@@ -391,7 +391,6 @@ void audit_removal(struct db *db,
                    const struct removal *removal,
                    const char *experiment);
 
-void removal_committed(struct store *store, struct removal *removal);
 /* Notes the bytes of the files of all runs in the table `gone`. */
 void artifacts_release_gone(struct store *store);
 

@@ -238,8 +238,10 @@ static void skip_old(struct follow *follow, struct file *file)
     if (file->offset < size) {
         struct metric_sink sink = sink_of(follow, file);
         IGNORE_ERR(metric_file_feed(file->metrics, STR_LIT("\n"), &sink), "text");
+        /* Without its tail, a longer file that replaces it would pass for appended. */
+        ssize_t n = pread(fd, file->tail, TAIL_BYTES, (off_t)(size - TAIL_BYTES));
         file->offset = size;
-        file->tail_len = 0;
+        file->tail_len = n == TAIL_BYTES ? TAIL_BYTES : 0;
     }
     metric_file_mute(file->metrics, false);
 }

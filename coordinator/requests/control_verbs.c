@@ -291,7 +291,7 @@ enum err_code on_remove(const struct request *request, struct err *err)
         return r.code;
     }
     if (dry_run) { /* it asks only for the permission, which was checked before */
-        removal_destroy(removal);
+        mem_free(removal);
         replies_add_text(request->session, request->id, ERR_OK, "{}");
         return ERR_OK;
     }

@@ -361,7 +361,7 @@ static enum err_code offline_remove(const struct offline_request *request,
         code = removal->code != ERR_OK ? err_set(err, removal->code, "%s", text)
                                        : respond(request, text, err);
     }
-    removal_destroy(removal);
+    mem_free(removal);
     return code;
 }
 

@@ -44,14 +44,6 @@ char *removal_print(const struct removal *removal)
                : mem_printf("{\"runs\":%llu}", (unsigned long long)removal->runs);
 }
 
-void removal_destroy(struct removal *removal)
-{
-    if (removal != NULL) {
-        removal_fini(removal);
-        mem_free(removal);
-    }
-}
-
 enum err_code removals_add(struct coordinator *c,
                            struct removal *removal,
                            uint64_t peer,
@@ -67,7 +59,7 @@ enum err_code removals_add(struct coordinator *c,
             : engine_remove_begin(c->engine, removal->run_id.hex,
                                   removal_takes_cells(removal), err);
     if (code != ERR_OK) {
-        removal_destroy(removal);
+        mem_free(removal);
         return code;
     }
     *removals = (struct removals){ .removal = removal, .peer = peer, .id = id };
@@ -103,5 +95,5 @@ void removals_committed(struct coordinator *c)
         session->requests_open--;
         replies_add_text(session, done.id, done.removal->code, text);
     }
-    removal_destroy(done.removal);
+    mem_free(done.removal);
 }

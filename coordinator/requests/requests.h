@@ -46,8 +46,6 @@ void removals_unblock(const struct coordinator *c);
 /* What goes with the batch that is about to be written; NULL: nothing. */
 struct removal *removals_seal(struct coordinator *c);
 void removals_committed(struct coordinator *c);
-/* NULL allowed. */
-void removal_destroy(struct removal *removal);
 
 /* ---- requests.c: the requests that a coordinator accepts: a verb and JSON arguments.
  *

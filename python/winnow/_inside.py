@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import socket
 import subprocess
 import sys
 from collections.abc import Iterable, Mapping
@@ -28,12 +29,29 @@ def params() -> dict[str, Any]:
         return found
 
 
+def _send_metric(name: str, value: str, step: int | None) -> bool:
+    """Saves starting `winnow log` for each point (see agent/helper/protocol.h). After False,
+    that command must try, and explains what is wrong."""
+    fields = ["log", "metric", os.environ.get("WINNOW_RUN_ID", ""),
+              os.environ.get("WINNOW_ATTEMPT", ""), name, value, "" if step is None else str(step)]
+    try:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as agent:
+            agent.settimeout(None)
+            agent.connect(os.environ["WINNOW_SOCKET"])
+            agent.send("\0".join(fields).encode())
+            return agent.recv(16) == b"ok"
+    except OSError:
+        return False
+
+
 def report(step: int | None = None, **metrics: float) -> None:
     """Logs metrics, as in report(loss=0.3, step=4). Outside a trial, prints them."""
     for name, value in metrics.items():
         number = float(value)
         if "WINNOW_SOCKET" not in os.environ:
             print(f"{name}={number!r}" + ("" if step is None else f" step={step}"), flush=True)
+            continue
+        if _send_metric(name, repr(number), step):
             continue
         words = ["log", "metric", name, repr(number)]
         words += [] if step is None else ["--step", str(step)]

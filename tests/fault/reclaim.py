@@ -36,6 +36,7 @@ def check_removal(lab, remove, kept_steps, is_shared=False):
     before, curve = database_bytes(lab), lab.json("metrics", "kept/0", "value")
     remove(lab, disk)
     assert database_bytes(lab) < before - 500000 * POINT_BYTES, (before, database_bytes(lab))
+    equal(len(os.listdir(f"{lab.home}/logs")), 1)
     run(lab, "new", 5000)
     equal([sweep["name"] for sweep in lab.json("ls")], ["new", "kept"])
     equal(lab.json("metrics", "kept/0", "value"), curve)

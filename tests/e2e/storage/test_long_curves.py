@@ -42,6 +42,15 @@ def every_read_equals_a_direct_computation(lab):
             assert math.isclose(metrics[name]["mean"], statistics.fmean(values)), (read, name)
 
 
+def a_long_file_is_replaced_by_a_longer_one(lab):
+    rows = "step,val\n" + "".join(f"{i},0.{i:020}\n" for i in range(60000))
+    lab.write("m.csv", rows[:-5000].replace(",0.", ",1."))
+    lab.write("next", rows)
+    write_sweep(lab, "s", "sh -c 'cat next >m.csv' {x}", metrics=[{"csv": "m.csv"}])
+    lab.winnow(*RUN)
+    equal([row["count"] for row in lab.json("metrics", "s/0") if row["key"] == "val"], [60000])
+
+
 def plots_keep_the_extremes(lab):
     values = [row[0] for row in write_curve(lab, random.Random(2), 20000)]
     write_sweep(lab, "s", "sh -c 'cat curve' {x}")
@@ -79,4 +88,4 @@ def a_continued_sweep_prunes_by_its_stored_curves(lab):
 
 
 main(every_read_equals_a_direct_computation, plots_keep_the_extremes, a_thinned_curve_says_so,
-     a_continued_sweep_prunes_by_its_stored_curves)
+     a_continued_sweep_prunes_by_its_stored_curves, a_long_file_is_replaced_by_a_longer_one)
