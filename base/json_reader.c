@@ -29,14 +29,6 @@ void json_reader_fail(struct json_reader *r, enum err_code code, const char *fmt
     r->code = err_set(r->err, code, "%s", text);
 }
 
-/* Records the key as known; true if its value can be read. */
-static bool mark_read(struct json_reader *r, const char *key)
-{
-    ASSERT(r->keys_len < JSON_READER_KEYS_MAX);
-    r->keys[r->keys_len++] = key;
-    return r->code == ERR_OK;
-}
-
 static bool was_asked(const struct json_reader *r, const char *key)
 {
     for (size_t i = 0; i < r->keys_len; i++) {
@@ -45,6 +37,16 @@ static bool was_asked(const struct json_reader *r, const char *key)
         }
     }
     return false;
+}
+
+/* Records the key as known; true if its value can be read. */
+static bool mark_read(struct json_reader *r, const char *key)
+{
+    if (!was_asked(r, key)) {
+        ASSERT(r->keys_len < JSON_READER_KEYS_MAX);
+        r->keys[r->keys_len++] = key;
+    }
+    return r->code == ERR_OK;
 }
 
 enum err_code json_reader_end(struct json_reader *r)

@@ -22,6 +22,9 @@
 /* Of the parent: the keys in which cells that were not selected differ from the file as
  * it was last run, separated by ", ". Missing or empty if there are none. */
 #define TAG_MATRIX_MIXED "winnow.matrix.mixed"
+/* Of the parent: the file's `table` (core/spec/table_options.h). Missing or empty
+ * without one. */
+#define TAG_MATRIX_TABLE "winnow.matrix.table"
 /* Of a cell: a JSON object of its values as strings, with sorted keys. */
 #define TAG_CELL        "winnow.cell"
 #define CELL_UNLABELLED "{}"

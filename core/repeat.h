@@ -72,7 +72,8 @@ double run_noise_interval(const struct run_noise *noise, uint32_t len);
  * A trial is confirmed if it has more runs than `repeats` gives it. It then ranks by
  * the mean of its repeats, because its first run may have been selected for its luck.
  * Other trials rank by their value, and beat a confirmed one only by more than the
- * noise. Pareto fronts use values alone. */
+ * noise. One whose seeds failed or diverged ranks behind those that lost fewer. Pareto
+ * fronts use values alone. */
 
 /* Sweeps with earlier SWEEP_RULES rank all trials by value. */
 #define CONFIRMED_RULES 5u

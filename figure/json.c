@@ -105,6 +105,9 @@ static json_t *line_json(const struct figure_line *line)
 {
     json_t *object = json_object();
     put_text(object, "label", line->label);
+    if (line->style == LINE_SERIES) {
+        json_put_i64(object, "series", (int64_t)line->series);
+    }
     put_trial(object, line->trial);
     if (line->error_bars || line->spreads.len > 0) {
         json_put(object, "spread", spread_json(line));
@@ -190,6 +193,7 @@ static json_t *panel_json(const struct figure *figure, const struct figure_panel
 {
     struct frame frame = frame_of(panel);
     json_t *object = json_object();
+    put_text(object, "title", panel->title);
     json_put(object, "x", axis_json(&frame.x, panel->x.title));
     json_put(object, "y", axis_json(&frame.y, panel->y.title));
     json_t *marks = put_list(object, "marks");

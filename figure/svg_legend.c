@@ -39,9 +39,10 @@ static void add_entry(struct legend *legend, struct entry entry)
         return;
     }
     bool series = entry.kind == ENTRY_LINE && entry.line->style == LINE_SERIES;
-    for (size_t i = 0; i < legend->entries.len && !series; i++) {
+    for (size_t i = 0; i < legend->entries.len; i++) {
         const struct entry *other = &legend->entries.ptr[i];
-        if (other->kind == entry.kind && strcmp(other->label, entry.label) == 0) {
+        if (other->kind == entry.kind && strcmp(other->label, entry.label) == 0
+            && (!series || other->line->series == entry.line->series)) {
             return;
         }
     }
@@ -67,7 +68,11 @@ static void add_markers(struct legend *legend, const struct figure *figure)
 /* Series by their number, then the other lines from the foreground backwards. */
 static void add_lines(struct legend *legend, const struct figure_panel *panel)
 {
-    for (size_t series = 0; series < panel->lines.len; series++) {
+    size_t last = 0;
+    for (size_t i = 0; i < panel->lines.len; i++) {
+        last = panel->lines.ptr[i]->series > last ? panel->lines.ptr[i]->series : last;
+    }
+    for (size_t series = 0; series <= last; series++) {
         for (size_t i = 0; i < panel->lines.len; i++) {
             const struct figure_line *line = panel->lines.ptr[i];
             if (line->style == LINE_SERIES && line->series == series) {

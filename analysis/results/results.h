@@ -89,6 +89,7 @@ struct configuration {
     run_list runs;   /* with any outcome */
     size_t results;  /* of these */
     size_t distinct; /* results with different seeds or folds */
+    size_t lost;     /* repeats that failed or diverged, unless it is confirmed */
     double mean;     /* of the objective */
     double loss;
     bool is_confirmed;

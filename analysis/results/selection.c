@@ -27,6 +27,8 @@ static void measure(struct configuration *configuration, bool maximize)
     configuration->distinct = map_u64_len(&labels);
     for (size_t i = 0; i < configuration->runs.len; i++) {
         const struct result_run *run = configuration->runs.ptr[i];
+        configuration->lost += run->outcome == OUTCOME_FAILED && run->repeat > 1
+                               && !configuration->is_confirmed;
         if (run->outcome == OUTCOME_RESULT) {
             configuration->results++;
             configuration->distinct += run->label == 0;
@@ -84,6 +86,9 @@ static void mark_complete(const configuration_list *rivals)
 
 static bool is_better(const struct configuration *a, const struct configuration *b)
 {
+    if (a->lost != b->lost) {
+        return a->lost < b->lost;
+    }
     return a->is_complete != b->is_complete
                ? a->is_complete
                : a->loss + RESULT_TIE_TOLERANCE * fabs(a->loss) < b->loss;

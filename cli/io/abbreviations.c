@@ -41,8 +41,11 @@ static const struct abbreviation {
     { "plan", "--seeds", "--se" },
     { "plan", "--trials", "--t" },
     { "plot", "--output", "--o" },
+    { "plot", "--show", "--s" },
     { "pool", "--max-jobs", "--m" },
+    { "report", "--by", "--b" },
     { "report", "--output", "--o" },
+    { "report", "--show", "--s" },
     { "reproduce", "--connect", "--co" },
     { "reproduce", "--home", "--ho" },
     { "reproduce", "--memory", "--m" },
@@ -66,6 +69,8 @@ static const struct abbreviation {
     { "serve", "--no-bind", "--n" },
     { "serve", "--replicas", "--r" },
     { "trials", "--connect", "--c" },
+    { "table", "--by", "--b" },
+    { "table", "--show", "--s" },
 };
 
 const char *abbreviation_expand(const char *command, const char *word)

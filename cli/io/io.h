@@ -129,6 +129,17 @@
     X(EXPECTED, "expected", 0, NULL, "rank noisy results by a model of all trials")    \
     X(OVER, "over", 0, "NAMES", "average these parameters (default: seeds and folds)") \
     X(SHOW, "show", 0, "NAMES", "metrics or selected parameters to show")              \
+    X(AVERAGE, "average", 0, "[rank]",                                                 \
+      "add the mean or the mean rank over the datasets")                               \
+    X(BOLD, "bold", 0, "NAMES",                                                        \
+      "mark the best along these parameters (default: the method), or none")           \
+    X(DECIMALS, "decimals", 0, "N",                                                    \
+      "digits after the point, or for each metric as in acc=1,loss=3")                 \
+    X(PERCENT, "percent", 0, "[=METRICS]",                                             \
+      "show proportions, or these metrics, as percentages")                            \
+    X(SPREAD, "spread", 0, "KIND",                                                     \
+      "std (default), sem for the standard error, or none")                            \
+    X(NAMES, "names", 0, "PAIRS", "display names, such as gcn=GCN,test_acc=Accuracy")  \
     X(READ, "read", 0, "HOW",                                                          \
       "rank by last, best, min, max, or a mean such as mean10")                        \
     X(GUESS, "guess", 0, NULL, "also repeat the guess, to test whether tuning helped") \

@@ -189,6 +189,11 @@ void results_put_table_options(const struct opts *opts, json_t *args)
         }
     }
     json_put_optional(args, "by", opt_given(opts, OPT_BY) ? strbuf_cstr(&by) : NULL);
-    json_put_optional(args, "over", opts->values[OPT_OVER]);
-    json_put_optional(args, "show", opts->values[OPT_SHOW]);
+    static const enum opt_id others[] = { OPT_OVER,   OPT_SHOW,     OPT_AVERAGE,
+                                          OPT_BOLD,   OPT_DECIMALS, OPT_PERCENT,
+                                          OPT_SPREAD, OPT_NAMES };
+    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
+        json_put_optional(args, opt_name(others[i]) + strlen("--"),
+                          opts->values[others[i]]);
+    }
 }

@@ -12,6 +12,7 @@
 #include "base/str.h"
 #include "cli/io/abbreviations.h"
 #include "cli/term/term.h"
+#include "core/spec/table_options.h"
 
 struct opt_row {
     const char *name;  /* with the two dashes */
@@ -90,7 +91,9 @@ static void getopt_tables(const struct verb *verb,
         bool takes = opt_rows[id].value != NULL;
         longs[n++] = (struct option){
             .name = opt_rows[id].name + 2,
-            .has_arg = takes ? required_argument : no_argument,
+            .has_arg = !takes                         ? no_argument
+                       : opt_rows[id].value[0] == '[' ? optional_argument
+                                                      : required_argument,
             .val = OPT_CODE_BASE + (int)id,
         };
         if (opt_letters[id] != 0) {
@@ -249,6 +252,18 @@ static int next_option(const struct verb *verb,
 }
 /* NOLINTEND(concurrency-mt-unsafe) */
 
+/* A value in brackets is optional. It follows "=", except the known words of --average.
+ */
+static const char *option_value(size_t id, int argc, char **argv)
+{
+    if (optarg != NULL || opt_rows[id].value == NULL) {
+        return text_or(optarg, "");
+    }
+    bool follows = id == OPT_AVERAGE && optind < argc
+                   && table_option_fault("average", argv[optind]) == NULL;
+    return follows ? argv[optind++] : "true";
+}
+
 enum err_code opt_parse(
     const struct verb *verb, int argc, char **argv, struct opts *out, struct err *err)
 {
@@ -270,7 +285,7 @@ enum err_code opt_parse(
         }
         size_t id = id_of_code(code);
         ASSERT(id < OPT_NR);
-        const char *value = optarg != NULL ? optarg : "";
+        const char *value = option_value(id, argc, argv);
         bool repeats = id == OPT_GROUP || id == OPT_SET || id == OPT_UNSET
                        || id == OPT_EXPERIMENT || id == OPT_REQUIRE
                        || id == OPT_COLUMN_TYPE || id == OPT_NA || id == OPT_BY

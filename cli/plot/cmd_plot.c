@@ -4,6 +4,7 @@
 
 #include <stdarg.h>
 
+#include "base/json_reader.h"
 #include "base/sys/environ.h"
 #include "cli/plot/internal.h"
 #include "cli/plot/kinds.h"
@@ -192,12 +193,36 @@ check_usage(const struct opts *opts, const struct kind *kind, struct err *err)
     if (opt_given(opts, OPT_BY) && kind->grouped == NULL) {
         return err_set(err, ERR_USAGE, "only plot curves and plot slice take --by");
     }
-    if (!opt_given(opts, OPT_BY)
-        && (opt_given(opts, OPT_OVER) || opt_given(opts, OPT_SHOW)
-            || opt_given(opts, OPT_FILTER))) {
+    return ERR_OK;
+}
+
+/* A matrix is compared by its keys. */
+static enum err_code
+run_plot(const struct kind *kind, struct plot *plot, struct err *err)
+{
+    const struct opts *opts = plot->opts;
+    AUTO_JSON json_t *found = NULL;
+    const char *ref =
+        kind->takes == PLOT_PARAMS && plot->args_len < 2 ? "last" : plot_sweep(plot, 0);
+    bool names_sweep =
+        kind->takes == PLOT_PARAMS && plot->args_len == 1
+        && look_ask(plot->look, "resolve", "ref", plot->args[0], &found, NULL)
+               == ERR_OK;
+    if (!names_sweep) {
+        IGNORE_ERR(look_ask(plot->look, "resolve", "ref", ref, &found, NULL),
+                   "the plot reports it");
+    }
+    if (kind->grouped != NULL
+        && (opt_given(opts, OPT_BY)
+            || strcmp(json_text(found, "kind"), "matrix") == 0)) {
+        return kind->grouped(plot, err);
+    }
+    if (opt_given(opts, OPT_OVER) || opt_given(opts, OPT_SHOW)
+        || opt_given(opts, OPT_FILTER)) {
         return err_set(err, ERR_USAGE, "--over, --show and --filter need --by");
     }
-    return ERR_OK;
+    opt_warn_unused(opts, OPTS(OPT_PERCENT, OPT_SPREAD, OPT_NAMES), "without --by");
+    return kind->fn(plot, err);
 }
 
 static int cmd_plot(const struct opts *opts)
@@ -231,8 +256,8 @@ static int cmd_plot(const struct opts *opts)
                          .svg = svg,
                          .out = &picture,
                          .figure = &figure };
-    plot_fn fn = opt_given(opts, OPT_BY) ? kind->grouped : kind->fn;
-    return fn(&plot, &err) == ERR_OK ? print(&plot, format) : output_fail(&err);
+    return run_plot(kind, &plot, &err) == ERR_OK ? print(&plot, format)
+                                                 : output_fail(&err);
 }
 
 /* clang-format off */
@@ -240,7 +265,7 @@ const struct verb cli_plot = {
     .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
     .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, OPT_BY, OPT_OVER, OPT_SHOW,
-                    OPT_FILTER),
+                    OPT_FILTER, OPT_PERCENT, OPT_SPREAD, OPT_NAMES),
     .says = { { OPT_OUTPUT, "output format: table (default), svg, json, csv or tsv" },
               { OPT_BY, "curves, slice: parameters to compare, by mean and spread" },
               { OPT_SHOW, "with --by: the metric to draw" },
@@ -256,7 +281,8 @@ const struct verb cli_plot = {
             "  rungs [SWEEP]              steps at which trials were pruned\n"
             "  timeline [SWEEP]           trials on each agent over time\n\n"
             "The default is the last sweep. SWEEP can also be a run with children or an\n"
-            "experiment, for which front takes two metrics: --metric A,B --goal max,min.\n\n"
+            "experiment, for which front takes two metrics: --metric A,B --goal max,min.\n"
+            "For a matrix, curves and slice compare its methods, in a panel for each dataset.\n\n"
             "Without a terminal, the plot is plain text, 80 columns wide. -o svg prints a\n"
             "figure for a paper, and -o json, csv and tsv print the plotted data.\n",
     .example = "  winnow plot history\n"

@@ -23,15 +23,27 @@ static void add_rows(const struct plot *plot, const json_t *response)
     }
 }
 
-static void draw(const struct plot *plot, const struct figure_panel *panel)
+static void draw_panel(const struct plot *plot, const struct figure_panel *panel)
 {
-    plot_caption(plot, INK_STRONG, "%s", plot->figure->title);
+    if (plot->figure->panels.len > 1) {
+        plot_caption(plot, INK_STRONG, "%s%s%s", text_or(panel->title, ""),
+                     panel->title != NULL ? ": " : "", panel->y.title);
+    }
     if (!panel_is_empty(panel)) {
         plot_print_wide(plot, panel, trial_glyphs);
     }
     for (size_t i = 0; i < panel->lines.len; i++) {
-        plot_caption(plot, chart_series_glyph(i).ink, "%c %s", chart_curve_mark(i),
-                     panel->lines.ptr[i]->label);
+        const struct figure_line *line = panel->lines.ptr[i];
+        plot_caption(plot, chart_series_glyph(line->series).ink, "%c %s",
+                     chart_curve_mark(line->series), line->label);
+    }
+}
+
+static void draw(const struct plot *plot)
+{
+    plot_caption(plot, INK_STRONG, "%s", plot->figure->title);
+    for (size_t i = 0; i < plot->figure->panels.len; i++) {
+        draw_panel(plot, plot->figure->panels.ptr[i]);
     }
     for (size_t i = 0; i < plot->figure->notes.len; i++) { /* a caption would be cut */
         output_clean(plot->figure->notes.ptr[i], plot->out);
@@ -56,7 +68,8 @@ static enum err_code plot_means(const struct plot *plot,
         return err->code;
     }
     if (plot->drawn) {
-        draw(plot, means_figure(plot->figure, &subject, response));
+        means_figure(plot->figure, &subject, response);
+        draw(plot);
     } else {
         add_rows(plot, response);
     }
@@ -71,8 +84,9 @@ enum err_code plot_mean_curves(struct plot *plot, struct err *err)
 enum err_code plot_mean_slice(struct plot *plot, struct err *err)
 {
     if (plot->args_len != 1 && plot->args_len != 2) {
-        return err_set(err, ERR_USAGE,
-                       "plot slice with --by takes [SWEEP] and one parameter");
+        return err_set(
+            err, ERR_USAGE,
+            "plot slice with --by or a matrix takes [SWEEP] and one parameter");
     }
     return plot_means(plot, plot->args_len == 2 ? plot->args[0] : "last",
                       plot->args[plot->args_len - 1], err);

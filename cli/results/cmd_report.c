@@ -54,13 +54,14 @@ static int cmd_report(const struct opts *opts)
 /* clang-format off */
 const struct verb cli_report = {
     .name = "report", .fn = cmd_report, .args = "[SWEEP]", .args_max = 1,
-    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, OPT_BY, OPT_OVER, OPT_SHOW),
+    .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, OPT_BY, OPT_OVER, OPT_SHOW,
+                    OPT_AVERAGE, OPT_BOLD, OPT_DECIMALS, OPT_PERCENT, OPT_SPREAD, OPT_NAMES),
     .says = { { OPT_OUTPUT, "output file (default report.html); - is stdout", "FILE" },
               { OPT_BY, "parameters to compare in the table" }, GOAL_HELP },
     .summary = "Save a sweep as a self-contained HTML report",
     .text = "The report is the sweep's web page, and works offline. It contains up to 20,000\n"
             "trials, the best first, with curves and logs for the best 50 and for 10 failed\n"
-            "trials. --by, --over and --show choose its Table tab, as for `winnow table`.\n\n"
+            "trials. The options of `winnow table` choose its table and figures.\n\n"
             LOGGED_TEXT REF_TEXT,
     .example = "  winnow report last -o digits.html\n",
 };

@@ -2,10 +2,13 @@
 /* cmd_table.c – `winnow table`: prints means and spreads by methods and datasets. */
 #include "base/json_reader.h"
 #include "base/sys/environ.h"
+#include "base/sys/fsx.h"
 #include "cli/io/option_readers.h"
 #include "cli/results/query.h"
 #include "cli/tables/table_text.h"
 #include "client/connection/where.h"
+#include "core/spec/table_options.h"
+#include "package/rules/file_rules.h"
 
 static json_t *table_args(const struct opts *opts)
 {
@@ -20,6 +23,25 @@ static json_t *table_args(const struct opts *opts)
     json_put_optional(args, "read", opts->values[OPT_READ]);
     json_put_optional(args, "filter", opts->values[OPT_FILTER]);
     return args;
+}
+
+/* A sweep file stands for its sweep, with its `table` section as it is now. */
+static enum err_code read_file(const char *path, json_t *args, struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_JSON json_t *section = NULL;
+    AUTO_FREE char *name = NULL;
+    if (file_role_of(path, false) != ROLE_CONFIG || !fsx_exists(path)) {
+        return ERR_OK;
+    }
+    if (fsx_read_text(path, &text, err) != ERR_OK
+        || table_options_of_file(strbuf_cstr(&text), path, &name, &section, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    json_put(args, "section", section != NULL ? mem_take(&section) : json_object());
+    json_array_set_new(json_object_get(args, "of"), 0, json_string(name));
+    return ERR_OK;
 }
 
 /* Replaces a cell's metrics by a column for each statistic of the shown ones. */
@@ -72,11 +94,17 @@ static int cmd_table(const struct opts *opts)
                 "--output is '%s', expected table, json, csv, tsv, markdown or latex",
                 name);
     }
-    if (err.code != ERR_OK || look_open(&where, &look, &err) != ERR_OK
+    if (format != OUTPUT_TABLE) { /* the caption must describe the exact values */
+        json_put_str(args, "percent", "false");
+        json_put_str(args, "spread", "std");
+    }
+    if (err.code != ERR_OK || read_file(results_sweep_arg(opts), args, &err) != ERR_OK
+        || look_open(&where, &look, &err) != ERR_OK
         || look_query(look, "groups", args, &table, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (format != OUTPUT_TABLE) {
+        opt_warn_unused(opts, OPTS(OPT_AVERAGE), "on data; --over averages its rows");
         return print_cells(table, format);
     }
     if (is_latex || is_markdown) {
@@ -92,15 +120,18 @@ static int cmd_table(const struct opts *opts)
 const struct verb cli_table = {
     .name = "table", .fn = cmd_table, .args = "[REF...]", .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_BY, OPT_OVER, OPT_SHOW, OPT_METRIC, OPT_GOAL, OPT_READ,
-                    OPT_FILTER),
+                    OPT_FILTER, OPT_AVERAGE, OPT_BOLD, OPT_DECIMALS, OPT_PERCENT, OPT_SPREAD,
+                    OPT_NAMES),
     .says = { { OPT_OUTPUT, "table (default), json, csv, tsv, markdown or latex" },
               { OPT_BY, "parameters to compare; the last gives the columns" }, GOAL_HELP },
     .summary = "Compare methods and datasets by their mean and spread",
     .text = "REF is a sweep, a logged parent or an experiment; the default is the last sweep.\n"
             "Seeds and folds are averaged. In each cell of --by, the other parameters are\n"
             "selected by the objective's mean. Without --by, each configuration is a row.\n"
-            "For a matrix, --by defaults to its keys.\n",
+            "For a matrix, --by defaults to its keys. The `table` section of a sweep file\n"
+            "stores these options. With that file as REF, it applies without `winnow run`.\n",
     .example = "  winnow table last --by method,dataset\n"
+               "  winnow table paper --average --percent --decimals 1\n"
                "  winnow table last --by method --show test_acc,lr -o latex\n",
 };
 /* clang-format on */

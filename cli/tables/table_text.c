@@ -13,11 +13,13 @@ struct style {
     const char *start, *between, *end; /* of a row's entries */
     const char *bold[2];
     bool bold_has_width;
+    bool has_groups; /* as a row above the header */
 };
 
 struct printer {
     const json_t *table;
     struct style style;
+    const json_t *groups;
     size_t columns, *widths;
     struct strbuf *out;
 };
@@ -111,23 +113,26 @@ add_entry(const struct style *style, const json_t *entry, struct strbuf *out)
 }
 
 /* Row 0 is the header; NULL after the last. */
-static const json_t *row_at(const json_t *table, size_t i)
+static const json_t *row_at(const struct printer *p, size_t i)
 {
-    return i == 0 ? json_object_get(table, "header")
-                  : json_array_get(json_object_get(table, "rows"), i - 1);
+    return i == 0
+               ? json_object_get(p->table, p->groups != NULL ? "subheader" : "header")
+               : json_array_get(json_object_get(p->table, "rows"), i - 1);
 }
 
 static struct printer
 printer_begin(const json_t *table, struct style style, struct strbuf *out)
 {
-    struct printer p = { table, style, .columns = json_array_size(row_at(table, 0)),
+    struct printer p = { table, style,
+                         .groups =
+                             style.has_groups ? json_object_get(table, "groups") : NULL,
+                         .columns = json_array_size(json_object_get(table, "header")),
                          .out = out };
     p.widths = mem_alloc_array(p.columns + 1, sizeof *p.widths);
-    for (size_t i = 0; row_at(table, i) != NULL; i++) {
+    for (size_t i = 0; row_at(&p, i) != NULL; i++) {
         AUTO_STRBUF struct strbuf unused = TEXT_INIT;
         for (size_t k = 0; k < p.columns; k++) {
-            size_t width =
-                add_entry(&style, json_array_get(row_at(table, i), k), &unused);
+            size_t width = add_entry(&style, json_array_get(row_at(&p, i), k), &unused);
             p.widths[k] = width > p.widths[k] ? width : p.widths[k];
         }
     }
@@ -142,11 +147,11 @@ static void printer_fini(struct printer *p)
 /* `rule` follows the header. */
 static void add_rows(const struct printer *p, const char *rule)
 {
-    for (size_t i = 0; row_at(p->table, i) != NULL; i++) {
+    for (size_t i = 0; row_at(p, i) != NULL; i++) {
         for (size_t k = 0; k < p->columns; k++) {
             strbuf_adds(p->out, k == 0 ? p->style.start : p->style.between);
             size_t width =
-                add_entry(&p->style, json_array_get(row_at(p->table, i), k), p->out);
+                add_entry(&p->style, json_array_get(row_at(p, i), k), p->out);
             bool ends_line = k + 1 == p->columns && p->style.end[0] == '\0';
             strbuf_addf(p->out, "%*s", ends_line ? 0 : (int)(p->widths[k] - width), "");
         }
@@ -164,19 +169,69 @@ static void add_notes(const struct printer *p, const char *before, const char *a
     }
 }
 
+static void add_caption(const struct printer *p)
+{
+    add_text(&p->style, json_text(p->table, "caption"), p->out);
+    add_text(&p->style,
+             p->style.bold[0][0] != '\0' ? json_text(p->table, "bold_caption") : "",
+             p->out);
+}
+
+/* Widens the last column of a group whose title does not fit. */
+static void add_plain_groups(struct printer *p)
+{
+    for (size_t i = 0, column = 0; i < json_array_size(p->groups); i++) {
+        const json_t *group = json_array_get(p->groups, i);
+        size_t used = add_entry(&p->style, group, p->out) + strlen(p->style.between);
+        size_t room = 0;
+        for (json_int_t k = 0; k < json_int(group, "span") && column < p->columns;
+             k++) {
+            room += p->widths[column++] + strlen(p->style.between);
+        }
+        if (used > room && column > 0) {
+            p->widths[column - 1] += used - room;
+            room = used;
+        }
+        if (column < p->columns) {
+            strbuf_addf(p->out, "%*s%s", (int)(room - used), "", p->style.between);
+        }
+    }
+    strbuf_adds(p->out, p->groups != NULL ? "\n" : "");
+}
+
+static void add_latex_groups(const struct printer *p)
+{
+    AUTO_STRBUF struct strbuf rules = TEXT_INIT;
+    long long column = 0;
+    for (size_t i = 0; i < json_array_size(p->groups); i++) {
+        long long span = json_int(json_array_get(p->groups, i), "span");
+        strbuf_addf(p->out, "%s\\multicolumn{%lld}{c}{", i > 0 ? " & " : "", span);
+        add_entry(&p->style, json_array_get(p->groups, i), p->out);
+        strbuf_addc(p->out, '}');
+        if (i > 0) {
+            strbuf_addf(&rules, "\\cmidrule(lr){%lld-%lld}", column + 1, column + span);
+        }
+        column += span;
+    }
+    if (p->groups != NULL) {
+        strbuf_addf(p->out, " \\\\\n%s\n", strbuf_cstr(&rules));
+    }
+}
+
 void table_text_plain(const json_t *table, bool has_bold, struct strbuf *out)
 {
-    const struct style style = {
-        escape_nothing,
-        "",
-        "   ",
-        "",
-        { has_bold ? "\033[1m" : "", has_bold ? "\033[0m" : "" },
-        false
-    };
+    const struct style style = { escape_nothing,
+                                 "",
+                                 "   ",
+                                 "",
+                                 { has_bold ? "\033[1m" : "",
+                                   has_bold ? "\033[0m" : "" },
+                                 false,
+                                 true };
     CLEANUP(printer_fini) struct printer p = printer_begin(table, style, out);
-    add_text(&style, json_text(table, "caption"), out);
+    add_caption(&p);
     strbuf_addc(out, '\n');
+    add_plain_groups(&p);
     add_rows(&p, "");
     add_notes(&p, "", "\n");
 }
@@ -184,7 +239,7 @@ void table_text_plain(const json_t *table, bool has_bold, struct strbuf *out)
 void table_text_markdown(const json_t *table, struct strbuf *out)
 {
     const struct style style = { escape_markdown, "| ", " | ", " |",
-                                 { "**", "**" },  true };
+                                 { "**", "**" },  true, false };
     CLEANUP(printer_fini) struct printer p = printer_begin(table, style, out);
     AUTO_STRBUF struct strbuf rule = TEXT_INIT;
     for (size_t k = 0; k < p.columns; k++) {
@@ -192,7 +247,7 @@ void table_text_markdown(const json_t *table, struct strbuf *out)
                     k < (size_t)json_int(table, "labels") ? "| --- " : "| ---: ");
     }
     strbuf_adds(&rule, "|\n");
-    add_text(&style, json_text(table, "caption"), out);
+    add_caption(&p);
     strbuf_adds(out, "\n\n");
     add_rows(&p, strbuf_cstr(&rule));
     add_notes(&p, "\n", "\n");
@@ -200,18 +255,19 @@ void table_text_markdown(const json_t *table, struct strbuf *out)
 
 void table_text_latex(const json_t *table, struct strbuf *out)
 {
-    const struct style style = { escape_latex,         "",  " & ", " \\\\",
-                                 { "\\textbf{", "}" }, true };
+    const struct style style = { escape_latex,         "",   " & ", " \\\\",
+                                 { "\\textbf{", "}" }, true, true };
     CLEANUP(printer_fini) struct printer p = printer_begin(table, style, out);
     strbuf_adds(
         out, "% needs \\usepackage{booktabs}\n\\begin{table}\n\\centering\n\\caption{");
-    add_text(&style, json_text(table, "caption"), out);
+    add_caption(&p);
     add_notes(&p, "; ", "");
     strbuf_adds(out, "}\n\\smallskip\n\\begin{tabular}{");
     for (size_t k = 0; k < p.columns || k == 0; k++) {
         strbuf_addc(out, k < (size_t)json_int(table, "labels") ? 'l' : 'r');
     }
     strbuf_adds(out, "}\n\\toprule\n");
+    add_latex_groups(&p);
     add_rows(&p, "\\midrule\n");
     strbuf_adds(out, "\\bottomrule\n\\end{tabular}\n\\end{table}\n");
 }

@@ -54,6 +54,21 @@ static void PRINTF_LIKE(1, 2) warn_once(const char *fmt, ...)
     }
 }
 
+/* A named value may have a config file of its own. */
+static void record_config_hash(const struct spec_file *file,
+                               const struct sweep_matrix *matrix,
+                               struct matrix_cell *cell)
+{
+    if (spec_config_path(cell->tree) != spec_config_path(matrix->root)
+        && file->project.folder != NULL) {
+        struct spec_file view = *file;
+        view.text = cell->text;
+        view.text_len = strlen(view.text);
+        spec_config_record_hash(&view);
+        cell->text = view.text;
+    }
+}
+
 static enum err_code validate_cell(struct validation *v, struct err *err)
 {
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
@@ -124,6 +139,7 @@ enum err_code matrix_file_check(const struct spec_file *file,
     enum err_code code = matrix_expand(&input, out, err);
     running = &v;
     for (size_t i = 0; i < out->len && code == ERR_OK; i++) {
+        record_config_hash(file, out, &out->cells[i]);
         v.cell = &out->cells[i];
         code = validate_cell(&v, err);
     }

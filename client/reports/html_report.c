@@ -42,7 +42,7 @@ struct page_data {
     json_t *args;      /* of each query about it */
     json_t *responses; /* by request path */
     json_t *trials;    /* best first */
-    bool is_matrix;    /* it has only its table and cells */
+    bool is_matrix;    /* it has only its table, figures and cells */
     bool is_guessed;   /* the metric in `args` */
 };
 
@@ -322,6 +322,32 @@ add_table(struct page_data *report, const json_t *choices, struct err *err)
     return code;
 }
 
+/* The mean curves of a comparison, and its results against each numeric key. */
+static void add_figures(struct page_data *report, const json_t *choices)
+{
+    const json_t *table = json_object_get(report->responses, "groups");
+    AUTO_JSON json_t *args = json_deep_copy(choices);
+    if (json_array_size(json_object_get(table, "by")) == 0) {
+        return;
+    }
+    IGNORE_ERR(json_object_update(args, report->args), "both are objects");
+    json_put_str(args, "kind", "means");
+    if (report->is_guessed) {
+        json_object_del(args, "metric");
+    }
+    if (json_array_size(json_object_get(table, "shown")) > 1) {
+        json_object_del(args, "show");
+    }
+    const json_t *keys = json_object_get(
+        add_response(report, "plot\nmeans", "plot", json_copy(args)), "numeric_keys");
+    for (size_t i = 0; i < json_array_size(keys); i++) {
+        const char *name = json_string_value(json_array_get(keys, i));
+        AUTO_FREE char *path = mem_printf("plot\nmeans\n%s", name);
+        json_put_str(args, "parameter", name);
+        add_response(report, path, "plot", json_copy(args));
+    }
+}
+
 /* ---- one file ---- */
 
 /* `</` and `<!--` would end a script element or change how it is parsed. They only
@@ -398,6 +424,7 @@ enum err_code html_report(struct look *look,
         code = add_table(&report, table, err);
     }
     if (code == ERR_OK) {
+        add_figures(&report, table);
         code = write_page(&report, out, err);
     }
     json_decref(report.args);

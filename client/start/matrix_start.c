@@ -60,7 +60,7 @@ static json_t *find_parent(const struct where *where, const char *name)
 }
 
 static enum err_code
-read_mixed_tag(struct matrix_start *start, struct look *look, struct err *err)
+read_parent_tags(struct matrix_start *start, struct look *look, struct err *err)
 {
     AUTO_JSON json_t *args = json_object_with("run_id", json_text(start->parent, "id"));
     AUTO_JSON json_t *response = NULL;
@@ -68,8 +68,9 @@ read_mixed_tag(struct matrix_start *start, struct look *look, struct err *err)
     const json_t *data = json_object_get(json_object_get(response, "run"), "data");
     const json_t *tags = json_object_get(data, "tags");
     for (size_t i = 0; i < json_array_size(tags); i++) {
-        start->was_mixed |=
-            strcmp(json_text(json_array_get(tags, i), "key"), TAG_MATRIX_MIXED) == 0;
+        const char *key = json_text(json_array_get(tags, i), "key");
+        start->was_mixed |= strcmp(key, TAG_MATRIX_MIXED) == 0;
+        start->had_table |= strcmp(key, TAG_MATRIX_TABLE) == 0;
     }
     return code;
 }
@@ -107,7 +108,7 @@ read_stored(struct matrix_start *start, const struct where *where, struct err *e
                           && !json_flag(row, "removed"));
         json_put_bool(seen, json_text(row, "cell"), true);
     }
-    return read_mixed_tag(start, look, err);
+    return read_parent_tags(start, look, err);
 }
 
 /* False if the rest of the file needs its own wording, as when `forbid` uses a constant
@@ -453,6 +454,10 @@ static enum err_code write_parent(struct submission *self, struct err *err)
     json_put_str(tags, TAG_MATRIX_ORDER,
                  strlen(order) <= TAG_VALUE_CHARS_MAX ? order : "{}");
     put_mixed_tag(start, tags);
+    AUTO_FREE char *table =
+        start->matrix.table != NULL ? json_dump_line(start->matrix.table) : NULL;
+    json_put_optional(tags, TAG_MATRIX_TABLE,
+                      text_or(table, start->had_table ? "" : NULL));
     AUTO_JSON json_t *parent = start->parent != NULL || wants_new_matrix(start)
                                    ? json_incref(start->parent)
                                    : find_parent(self->where, start->matrix.name);

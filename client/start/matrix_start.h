@@ -30,6 +30,7 @@ struct matrix_start {
     json_t *stored;
     enum file_wish wish; /* or the user's answer */
     bool by_label;       /* the coordinator is too old to relabel cells */
+    bool had_table;      /* the parent has TAG_MATRIX_TABLE */
     bool was_mixed;      /* the parent has TAG_MATRIX_MIXED */
     struct err refusal;  /* why the file cannot run at present */
 };

@@ -228,6 +228,7 @@ struct runs {
     int64_t step;             /* … and its step … */
     double *first_more;       /* … and what else the sweep gathers; owned */
     uint32_t combined;        /* runs in the trial's recorded result */
+    uint32_t failed;          /* repeats, at that time */
     bool confirmed;           /* see core/repeat.h */
     double ranked_value; /* replaces the value of a confirmed trial in comparisons */
 };

@@ -42,7 +42,7 @@ struct file_facts {
     bool may_find_metric; /* trials lacked the metric, and the file may change that */
     bool changed_back;    /* the file was run before, and another version since */
     bool has_work;        /* a sweep that has ended would run again */
-    bool extends; /* … as the same search, with a larger budget or more repeats */
+    bool extends; /* … as the same search, with more budget or repeats, or a `table` */
     bool lowers_budget;
 };
 

@@ -14,6 +14,7 @@
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/spec_space.h"
+#include "core/spec/table_options.h"
 
 #define NAME_HASH_BYTES (sizeof "-0123456789" - 1)
 
@@ -148,6 +149,10 @@ static struct yaml_node *merge_trees(struct expansion *e,
                                      const char *path,
                                      const char *cell)
 {
+    if (strcmp(path, ".config") == 0 && base != NULL && is_map(base) != is_map(over)) {
+        base = is_map(base) ? base : with_key(e, NULL, "path", base);
+        over = is_map(over) ? over : with_key(e, NULL, "path", over);
+    }
     bool has_type = strcmp(path, ".stop") == 0 || text_has_head(path, ".space", '.');
     if (!is_map(base) || !is_map(over) || (has_type && changes_type(base, over))) {
         if (cell != NULL && base != NULL && !yaml_equal(base, over)) {
@@ -305,7 +310,8 @@ static void add_labels(struct expansion *e, struct yaml_node **tree, struct str 
                        || uses_flag(uses, name)
                        || (yaml_get(*tree, "command") == NULL
                            && uses_value(input->mlproject, name))
-                       || str_list_has(input->config_names, '\0', name);
+                       || (str_list_has(input->config_names, '\0', name)
+                           && spec_config_path(axis->node->items[axis->at]) == NULL);
         if (is_used && value == yaml_get(shared, name)) {
             set_in(e, tree, "params", name, axis_value(axis, axis->at));
         }
@@ -558,8 +564,8 @@ char *matrix_cell_rebase(const struct matrix_cell *cell,
 
 static void read_override(struct expansion *e, struct spec_item over)
 {
-    static const char *const keys[] = { "params", "space",  "command", "objective",
-                                        "stop",   "budget", "run" };
+    static const char *const keys[] = { "params",    "space", "command", "config",
+                                        "objective", "stop",  "budget",  "run" };
     if (!spec_has_value(over) || !spec_known_keys(over, keys, ARRAY_LEN(keys))) {
         return;
     }
@@ -666,6 +672,8 @@ static void expand_cells(struct expansion *e)
     struct yaml_node *shared = with_key(e, matrix->root, "matrix", NULL);
     matrix->has_selection = yaml_get(shared, MATRIX_SELECTION_KEY) != NULL;
     shared = with_key(e, shared, MATRIX_SELECTION_KEY, NULL);
+    shared = with_key(e, shared, "table", NULL);
+    matrix->table = table_options_read(spec_get(file.item, "table"));
     matrix->order = count > 0 ? list_labels(e) : NULL;
     e->x = mem_alloc_array(e->axes.len, sizeof *e->x);
     matrix->cells = mem_alloc_array(count, sizeof *matrix->cells);
@@ -725,6 +733,7 @@ void matrix_fini(struct sweep_matrix *matrix)
     mem_free(matrix->name);
     json_decref(matrix->keys);
     json_decref(matrix->order);
+    json_decref(matrix->table);
     json_decref(matrix->must_pass);
     yaml_free(matrix->root);
     vec_destroy_all(&matrix->nodes, free_node);

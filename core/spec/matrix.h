@@ -24,6 +24,7 @@ struct sweep_matrix {
     char *name;
     json_t *keys;              /* array, in file order */
     json_t *order;             /* TAG_MATRIX_ORDER */
+    json_t *table;             /* TAG_MATRIX_TABLE; NULL: none */
     struct matrix_cell *cells; /* the last key changes fastest */
     size_t len;                /* 0: the file has no matrix */
     size_t selected;           /* cells; at least one */

@@ -8,6 +8,7 @@
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_space.h"
+#include "core/spec/table_options.h"
 
 enum key_type {
     TYPE_CUSTOM,   /* only the key's functions */

@@ -379,6 +379,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     mem_free(spec->notify);
     mem_free(spec->pools);
     mem_free(spec->tags);
+    mem_free(spec->table);
     mem_free(spec->enqueued);
     mem_free(spec->guess);
     mem_free(spec->imports);

@@ -312,6 +312,7 @@ struct sweep_spec {
     size_t imports_len;
     struct tag *tags;
     size_t tags_len;
+    char *table; /* JSON of table_options.h; NULL: none */
     struct input_list inputs;
     struct output_spec *outputs;
     size_t outputs_len;

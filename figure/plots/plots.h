@@ -197,9 +197,9 @@ struct figure_panel *curves_figure(struct figure *figure,
 /* Steps of a mean curve that are drawn. */
 #define MEANS_POINTS_MAX 500
 
-const struct figure_panel *means_figure(struct figure *figure,
-                                        const struct plot_subject *subject,
-                                        const json_t *response);
+void means_figure(struct figure *figure,
+                  const struct plot_subject *subject,
+                  const json_t *response);
 
 /* ---- timeline.c: for a response of the query `timeline`. */
 

@@ -158,8 +158,9 @@ static void plot_means(const struct request *r)
     AUTO_JSON json_t *series =
         result_series_read(r->reader, r->args, r->parameter, MEANS_POINTS_MAX);
     if (series != NULL) {
-        (void)means_figure(r->figure, &r->subject, series);
+        means_figure(r->figure, &r->subject, series);
         json_copy_member(series, "params", r->more, "params");
+        json_copy_member(series, "numeric_keys", r->more, "numeric_keys");
     }
 }
 

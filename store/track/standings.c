@@ -65,6 +65,19 @@ const struct confirmed *confirmed_find(const confirmed_list *all, uint32_t numbe
                : NULL;
 }
 
+struct map_u64
+lost_runs_read(struct db *db, uint64_t sweep_run, const confirmed_list *confirmed)
+{
+    struct map_u64 lost = { 0 };
+    struct stmt *row = stmt_of(db, SQL_FAILED_REPEATS, sweep_run);
+    while (stmt_next(row)) {
+        if (confirmed_find(confirmed, col_u32(row, 0)) == NULL) {
+            map_u64_set(&lost, col_u32(row, 0), map_number(col_u32(row, 1)));
+        }
+    }
+    return lost;
+}
+
 /* ---- the order ---- */
 
 struct standings standings_begin(const struct objective *objective, size_t count)
@@ -88,6 +101,7 @@ struct standings standings_begin_sweep(struct db *db, uint64_t sweep_run, size_t
     }
     struct standings standings = standings_begin(&objective, count);
     standings.confirmed = confirmed_read(db, sweep_run);
+    standings.lost_runs = lost_runs_read(db, sweep_run, &standings.confirmed);
     return standings;
 }
 
@@ -97,6 +111,9 @@ static int by_standing(const void *left, const void *right)
     const struct standing *b = right;
     if (a->partial != b->partial) {
         return a->partial ? 1 : -1;
+    }
+    if (a->lost_runs != b->lost_runs) {
+        return a->lost_runs < b->lost_runs ? -1 : 1;
     }
     if (a->loss != b->loss) {
         return a->loss < b->loss ? -1 : 1;
@@ -133,6 +150,7 @@ void standings_add(struct standings *standings,
         .pruned = state == TRIAL_PRUNED,
         .partial = state == TRIAL_PRUNED && !objective_keeps_best(objective),
         .confirmed = confirmed != NULL,
+        .lost_runs = (uintptr_t)map_u64_get(&standings->lost_runs, number),
         .value = value,
         .loss = confirmed != NULL ? confirmed->rank : objective_loss(objective, value),
     };
@@ -193,4 +211,5 @@ void standings_fini(struct standings *standings)
 {
     vec_fini(&standings->trials);
     vec_fini(&standings->confirmed);
+    map_u64_fini(&standings->lost_runs);
 }

@@ -22,7 +22,8 @@ struct standing {
     bool pruned;
     bool partial; /* its value is not final */
     bool confirmed;
-    bool missed;  /* it violates a constraint */
+    bool missed; /* it violates a constraint */
+    size_t lost_runs;
     double value; /* of the first objective */
     double loss;  /* by which it ranks; less is better */
 };
@@ -33,6 +34,7 @@ struct standings {
     /* private: */
     struct objective objective;
     confirmed_list confirmed;
+    struct map_u64 lost_runs;
     size_t count;
     bool is_full; /* the first `count` trials are sorted */
 };

@@ -146,6 +146,9 @@ static int by_results(const void *a, const void *b)
     if (x->missed != y->missed) {
         return x->missed < y->missed ? -1 : 1;
     }
+    if (x->lost_runs != y->lost_runs) {
+        return x->lost_runs < y->lost_runs ? -1 : 1;
+    }
     for (size_t i = 0; i < OBJECTIVES_MAX; i++) {
         double left = isnan(x->losses[i]) ? HUGE_VAL : x->losses[i];
         double right = isnan(y->losses[i]) ? HUGE_VAL : y->losses[i];
@@ -176,7 +179,8 @@ static void find_pareto(struct trial_ranking *ranking)
     struct ranked_trial *trials = ranking->trials.ptr;
     size_t pareto_len = 0;
     for (size_t i = 0; i < ranking->trials.len; i++) {
-        bool beaten = trials[i].missed != trials[0].missed;
+        bool beaten = trials[i].missed != trials[0].missed
+                      || trials[i].lost_runs != trials[0].lost_runs;
         for (size_t k = 0; k < pareto_len && !beaten; k++) {
             beaten = is_beaten(&trials[k], &trials[i]);
         }
@@ -200,8 +204,10 @@ bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking 
         return false;
     }
     AUTO_VEC confirmed_list confirmed = { 0 };
+    CLEANUP(map_u64_fini) struct map_u64 lost = { 0 };
     if (out->spec->more_len == 0) {
         confirmed = confirmed_read(db, sweep_run);
+        lost = lost_runs_read(db, sweep_run, &confirmed);
     }
     struct reading reading = { .ranking = out, .confirmed = &confirmed };
     struct stmt *row = stmt_of(db, SQL_RESULTS_OF_SWEEP, sweep_run);
@@ -209,6 +215,8 @@ bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking 
         size_t len = out->trials.len;
         if (len == 0 || out->trials.ptr[len - 1].run != col_u64(row, COL_RUN)) {
             begin_trial(&reading, row);
+            struct ranked_trial *trial = &out->trials.ptr[len];
+            trial->lost_runs = (uintptr_t)map_u64_get(&lost, (uint64_t)trial->number);
         }
         add_result(out, row);
     }

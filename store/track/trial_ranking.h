@@ -5,6 +5,7 @@
 #define STORE_TRACK_TRIAL_RANKING_H
 
 #include "base/base.h"
+#include "base/map.h"
 #include "core/spec/results.h"
 #include "store/stmt.h"
 
@@ -22,6 +23,10 @@ typedef VEC(struct confirmed) confirmed_list;
 
 /* Sorted by number, with their ranks. */
 confirmed_list confirmed_read(struct db *db, uint64_t sweep_run);
+/* The number of failed repeats (map_number) of trials that are not confirmed, by their
+ * numbers. */
+struct map_u64
+lost_runs_read(struct db *db, uint64_t sweep_run, const confirmed_list *confirmed);
 /* NULL if that trial is not confirmed. */
 const struct confirmed *confirmed_find(const confirmed_list *all, uint32_t number);
 
@@ -33,7 +38,8 @@ struct ranked_trial {
     int64_t number;
     bool pruned;
     bool confirmed; /* see core/repeat.h */
-    double missed;  /* results_missed */
+    size_t lost_runs;
+    double missed; /* results_missed */
     double results[RESULTS_MAX];
     double losses[OBJECTIVES_MAX]; /* by which it ranks; less is better */
 };

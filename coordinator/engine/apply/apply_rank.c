@@ -68,11 +68,20 @@ static double ranked_value(const struct trial *trial)
     return trial_is_confirmed(trial) ? trial->runs->ranked_value : trial->value;
 }
 
+static uint32_t lost_runs(const struct trial *trial)
+{
+    return trial->runs != NULL && !trial->runs->confirmed ? trial->runs->failed : 0;
+}
+
 static bool is_better(const struct trial *a, const struct trial *b)
 {
     const struct sweep_spec *spec = a->sweep->spec;
     double of_a[RESULTS_MAX];
     double of_b[RESULTS_MAX];
+    if (lost_runs(a) != lost_runs(b) && spec->more_len == 0
+        && trial_missed(a) == trial_missed(b)) {
+        return lost_runs(a) < lost_runs(b);
+    }
     if (results_len(spec) == 1) { /* nearly all sweeps */
         return objective_better(&spec->objective, ranked_value(a), ranked_value(b));
     }

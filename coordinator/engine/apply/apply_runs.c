@@ -147,6 +147,7 @@ apply_runs_over(struct trial *trial, const struct rec_trial_state *to, struct er
         trial->value = to->runs.value;
         if (trial->runs != NULL) {
             trial->runs->combined = to->runs.len;
+            trial->runs->failed = trial_failed_repeats(trial);
         }
         trial_set_more(trial, to->results, to->results_len);
         trial_goes_on(trial); /* discards its previous rank */

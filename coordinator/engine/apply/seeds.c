@@ -2,6 +2,8 @@
 /* seeds.c – matches the runs of a trial with the seeds of a sweep file. */
 #include "coordinator/engine/apply/seeds.h"
 
+#include <math.h>
+
 #include "coordinator/engine/apply/apply.h"
 #include "core/spec/spec_seeds.h"
 
@@ -66,4 +68,20 @@ void sweep_find_moved_seeds(struct sweep *sweep)
                                       && run_seed_has_moved(run, trial_file(run));
         }
     }
+}
+
+bool first_run_diverged(const struct trial *trial)
+{
+    return trial->runs != NULL && isnan(trial->runs->first)
+           && run_counts(trial, trial->sweep->spec);
+}
+
+uint32_t trial_failed_repeats(const struct trial *trial)
+{
+    uint32_t failed = 0;
+    for (uint32_t i = 1; i < trial_run_count(trial); i++) {
+        const struct trial *run = trial_run_at(trial, i);
+        failed += run->state == TRIAL_FAILED && run_counts(run, trial->sweep->spec);
+    }
+    return failed;
 }

@@ -38,4 +38,8 @@ void repeat_choose_seed(struct trial *repeat);
 /* Updates `has_moved_seeds` after an edit. */
 void sweep_find_moved_seeds(struct sweep *sweep);
 
+/* These leave out removed seeds. */
+bool first_run_diverged(const struct trial *trial);
+uint32_t trial_failed_repeats(const struct trial *trial);
+
 #endif

@@ -743,6 +743,9 @@ struct file_facts engine_file_facts(const struct engine *engine,
         edit.adds_runs || edits_seeds
             ? facts.change <= CHANGE_REPEATS && check_changes(&edit, NULL) == ERR_OK
             : facts.change <= CHANGE_OPERATION && edit.budget && facts.has_work;
+    facts.extends |=
+        facts.change <= CHANGE_BUDGET
+        && strcmp(text_or(spec->table, ""), text_or(edit.was->table, "")) != 0;
     facts.is_refused =
         check_state(sweep, &(struct steer_edit){ .resume = true }, refusal) != ERR_OK
         || (!facts.extends && check_changes(&edit, refusal) != ERR_OK);

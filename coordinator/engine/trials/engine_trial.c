@@ -253,6 +253,16 @@ static void judge_exit(const struct engine *engine,
 {
     double value = 0;
     const char *missing = result_missing(attempt, &value);
+    const struct sweep_spec *spec = attempt->trial->sweep->spec;
+    /* A search has other points to try, but a single command has only its other seeds.
+     */
+    if (!isfinite(value) && spec->once && spec->repeats.most > 1
+        && attempt->trial->of == NULL) {
+        ended->has_value = true;
+        ended->value = (double)NAN;
+        ended->state = TRIAL_RUNNING;
+        return;
+    }
     if (missing != NULL) {
         strbuf_addf(cause,
                     isnan(value)   ? "'%s' is not a number"
@@ -683,9 +693,9 @@ static void take_superseded(struct engine *engine,
     }
 }
 
-static bool attempt_is_agents(const struct attempt *attempt,
-                              const struct agent *agent,
-                              struct attempt_key key)
+bool attempt_is_agents(const struct attempt *attempt,
+                       const struct agent *agent,
+                       struct attempt_key key)
 {
     return attempt != NULL && !attempt->suspect && attempt->number == key.attempt
            && attempt->agent == agent;
@@ -750,47 +760,4 @@ void engine_on_report(struct engine *engine,
     if (report->has_ended && agent->peer != 0 && agent->peer != event->peer) {
         send_ack(effects, agent->peer, ack);
     }
-}
-
-/* ---- logs ---- */
-
-static void keep_log(struct engine *engine,
-                     const struct trial *trial,
-                     const struct msg_log *log,
-                     uint64_t from,
-                     struct effects *effects)
-{
-    struct record record = record_for(trial, log->key, REC_LOG);
-    uint64_t behind = from - log->offset;
-    record.as.log.offset = from;
-    record.as.log.data = log->data + behind;
-    record.as.log.len = log->len - (size_t)behind;
-    engine_emit(engine, effects, &record);
-}
-
-void engine_on_log(struct engine *engine,
-                   const struct event *event,
-                   struct effects *effects)
-{
-    const struct msg_log *log = &event->as.log;
-    struct agent *agent = NULL;
-    if (!engine_reporter(engine, event, &agent, effects)
-        || log->offset > UINT64_MAX - log->len) {
-        return;
-    }
-    uint64_t end = log->offset + log->len;
-    const struct trial *trial = engine_trial(engine, log->key);
-    if (trial != NULL && log->key.attempt > 0 && log->key.attempt <= trial->attempts) {
-        const struct attempt *live = trial->live;
-        uint64_t from =
-            attempt_is_agents(live, agent, log->key) ? live->log_bytes : log->offset;
-        if (log->offset <= from && end > from) {
-            keep_log(engine, trial, log, from, effects);
-        } else {
-            end = from; /* all of it is kept already, or it lies behind a gap */
-        }
-    }
-    struct message message = { .kind = TO_AGENT_LOG_ACK,
-                               .as.log_ack = { .key = log->key, .offset = end } };
-    engine_send(effects, event->peer, message);
 }

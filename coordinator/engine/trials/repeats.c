@@ -92,8 +92,9 @@ struct tale {
 static struct tale tell(const struct trial *trial)
 {
     double values[RUNS_MAX] = { first_value(trial) };
-    size_t len = run_counts(trial, trial->sweep->spec) ? 1 : 0;
-    struct tale tale = { .total = (uint32_t)len };
+    struct tale tale = { .total = run_counts(trial, trial->sweep->spec),
+                         .failed = first_run_diverged(trial) };
+    size_t len = tale.total - tale.failed;
     for (uint32_t i = 1; i < trial_run_count(trial); i++) {
         const struct trial *run = trial_run_at(trial, i);
         tale.moving += run->move_waits > 0 ? 1 : 0;
@@ -123,7 +124,7 @@ static size_t tell_results(const struct trial *trial, struct rec_result *list)
     for (size_t i = 1; i < results_len(gathers); i++) {
         const struct objective *of = results_at(gathers, i);
         double values[RUNS_MAX] = { first[i - 1] };
-        size_t len = run_counts(trial, sweep->spec) ? 1 : 0;
+        size_t len = run_counts(trial, sweep->spec) && !first_run_diverged(trial);
         for (uint32_t k = 1; k < trial_run_count(trial); k++) {
             const struct trial *run = trial_run_at(trial, k);
             if (run->state == TRIAL_FINISHED && run_counts(run, sweep->spec)) {
@@ -263,6 +264,9 @@ static void conclude(struct engine *engine,
             strbuf_addf(&why, "%s%u of %u runs %s", why.len > 0 ? "; " : "",
                         tale->failed, tale->total, failed);
         }
+        if (first_run_diverged(trial)) {
+            strbuf_adds(&why, "; its files and log are those of a seed that diverged");
+        }
     }
     tag_removed_runs(engine, trial, trial->sweep->spec, effects);
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
@@ -294,7 +298,7 @@ void engine_run_over(struct engine *engine,
         return;
     }
     uint32_t more = waits ? lacks(trial, tale.total, &tale.runs) : 0;
-    bool hopeless = tale.failed > tale.runs.len;
+    bool hopeless = tale.failed > tale.runs.len && !trial->sweep->spec->once;
     if (more > 0 && !hopeless && trial_run_count(trial) < RUNS_MAX
         && tale.cancelled == 0 && may_go_on(engine, trial->sweep, retried)) {
         engine_run_again(engine, trial, more, retried, effects);

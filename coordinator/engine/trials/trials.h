@@ -187,6 +187,10 @@ void engine_cancel_attempt(struct engine *engine,
 void engine_on_report(struct engine *engine,
                       const struct event *event,
                       struct effects *effects);
+/* It is the attempt with this key, and runs on that agent. False for NULL. */
+bool attempt_is_agents(const struct attempt *attempt,
+                       const struct agent *agent,
+                       struct attempt_key key);
 void engine_on_log(struct engine *engine,
                    const struct event *event,
                    struct effects *effects);

@@ -14,8 +14,8 @@
 #include "base/base.h"
 #include "store/query/browse/arguments.h"
 #include "store/query/browse/browse.h"
-#include "store/query/results/results.h"
 #include "store/query/results/statistics.h"
+#include "store/query/results/table.h"
 
 struct group {
     const struct search_value *value; /* borrowed */
@@ -288,7 +288,7 @@ static json_t *describe_table(const struct result_table *table, size_t limit)
                   "params", result_params_varying(&set->results.configurations));
     json_t *by = put_array(out, "by");
     for (size_t i = 0; table->selects && i < table->by.len; i++) {
-        json_push(by, json_utf8(table->by.ptr[i]->name));
+        json_push(by, json_utf8(table->by.ptr[i].param->name));
     }
     json_put(out, "metrics", result_set_metrics(set));
     if (set->has_objective) {
@@ -302,22 +302,19 @@ static json_t *describe_table(const struct result_table *table, size_t limit)
 static json_t *group_results(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_JSON json_t *refs = read_references(args);
-    AUTO_JSON json_t *by = result_names_read(args, "by");
-    AUTO_JSON json_t *over = result_names_read(args, "over");
-    AUTO_JSON json_t *show = result_names_read(args, "show");
-    AUTO_SEARCH struct search search = { .of = FILTER_WINNOW };
-    struct result_request request = { refs, by, over, .filter = &search.filter };
     int64_t limit = INT64_MAX;
-    json_read_opt_str(args, "metric", &request.metric);
-    json_read_opt_str(args, "goal", &request.goal);
-    json_read_opt_str(args, "read", &request.read);
     json_read_opt_i64(args, "limit", &limit);
-    search_read_filter(args, &search);
+    AUTO_RESULT_TABLE struct result_table table;
+    result_table_read(reader, args, refs, NULL, &table);
     if (!db_ok(&reader->db)) {
         return json_object();
     }
-    AUTO_RESULT_TABLE struct result_table table;
-    result_table_read(reader, &request, show, &table);
+    if (json_str(args->object, "average") != NULL && table_has_option(&table, "average")
+        && table.dataset == table.by.len) {
+        db_fail(&reader->db, ERR_USAGE,
+                "--average needs a key to average over, as in --by method,dataset");
+    }
+    table_add_averages(&table);
     return describe_table(&table, (size_t)limit);
 }
 

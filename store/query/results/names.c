@@ -6,10 +6,9 @@
 
 #define NAMES_PRINTED_MAX 12
 
-json_t *result_names_read(struct json_reader *args, const char *key)
+json_t *result_names_read(const json_t *options, const char *key)
 {
-    const char *text = NULL;
-    json_read_opt_str(args, key, &text);
+    const char *text = json_str(options, key);
     json_t *names = text != NULL ? json_array() : NULL;
     CLEANUP(map_str_fini) struct map_str seen = { 0 };
     struct str rest = str_from(text);
@@ -20,6 +19,15 @@ json_t *result_names_read(struct json_reader *args, const char *key)
         }
     }
     return names;
+}
+
+bool result_names_have(const json_t *names, const char *name)
+{
+    bool found = false;
+    for (size_t i = 0; i < json_array_size(names) && !found; i++) {
+        found = strcmp(json_string_value(json_array_get(names, i)), name) == 0;
+    }
+    return found;
 }
 
 void result_names_print(const json_t *names, struct strbuf *out)

@@ -250,8 +250,7 @@ static void read_logged(const struct result_set *set)
 
 /* ---- matrices ---- */
 
-/* Returns whether all keys are compared. By default datasets come last, since the best
- * of each column is marked. */
+/* Returns whether all keys are compared. By default datasets come last, as columns. */
 static bool compare_keys(struct result_set *set)
 {
     bool by_default = json_array_size(set->by) == 0;
@@ -261,7 +260,13 @@ static bool compare_keys(struct result_set *set)
         json_t *key = json_array_get(set->keys, i);
         struct result_param *param =
             run_table_param(&set->results, json_string_value(key));
-        if (by_default && !param->is_averaged) {
+        /* Each cell was tuned by itself, and may have settings of its own. */
+        if (param->is_averaged && !param->is_compared
+            && param->role == PARAM_ROLE_SETTING) {
+            param->is_averaged = false;
+            param->is_compared = true;
+            json_push(set->merged, json_incref(key));
+        } else if (by_default && !param->is_averaged) {
             param->is_compared = true;
             json_push(param_names_dataset(param->name) ? datasets : set->by,
                       json_incref(key));
@@ -282,6 +287,18 @@ static void apply_matrix(struct result_set *set, const struct result_request *re
             cell->objective.metric != NULL && !is_as_in_file(set, cell);
     }
     set->uses_own_objectives = compare_keys(set) && set->objectives_differ;
+    size_t merged = json_array_size(set->merged);
+    set->results.has_over &= merged == 0 || merged < json_array_size(request->over);
+}
+
+static void move_to_end(json_t *names, const char *name)
+{
+    for (size_t i = json_array_size(names); i-- > 0;) {
+        if (strcmp(json_string_value(json_array_get(names, i)), name) == 0) {
+            json_array_remove(names, i);
+        }
+    }
+    json_push(names, json_utf8(name));
 }
 
 /* ---- all runs ---- */
@@ -373,6 +390,7 @@ struct result_set result_set_read(struct store_reader *reader,
     struct result_set set = { .reader = reader,
                               .by = request->by != NULL ? json_deep_copy(request->by)
                                                         : json_array(),
+                              .merged = json_array(),
                               .results.has_over = request->over != NULL };
     for (size_t i = 0; i < json_array_size(request->by); i++) {
         run_table_param(&set.results, json_string_value(json_array_get(request->by, i)))
@@ -383,10 +401,16 @@ struct result_set result_set_read(struct store_reader *reader,
                         json_string_value(json_array_get(request->over, i)))
             ->is_averaged = true;
     }
+    if (request->last != NULL) {
+        run_table_param(&set.results, request->last)->is_compared = true;
+    }
     result_runs_read(&set, request);
     choose_objective(&set, request);
     if (set.keys != NULL) {
         apply_matrix(&set, request);
+    }
+    if (request->last != NULL) {
+        move_to_end(set.by, request->last);
     }
     read_trials(&set);
     read_logged(&set);
@@ -413,6 +437,7 @@ void result_set_fini(struct result_set *set)
     vec_fini(&set->sweeps);
     json_decref(set->keys);
     json_decref(set->by);
+    json_decref(set->merged);
     objective_choice_fini(&set->choice);
     run_table_fini(&set->results);
 }

@@ -16,6 +16,7 @@ struct result_request {
     const char *metric, *goal, *read;
     const char *shown; /* the metric of interest, if there is no objective */
     const struct filter *filter;
+    const char *last; /* a parameter that is moved or added to the end of `by` */
 };
 
 struct result_sweep {
@@ -30,8 +31,9 @@ struct result_set {
     struct store_reader *reader;
     struct run_table results;
     VEC(struct result_sweep) sweeps;
-    json_t *keys;              /* if the only reference is a matrix; else NULL */
-    json_t *by;                /* as requested, or else those keys */
+    json_t *keys;   /* if the only reference is a matrix; else NULL */
+    json_t *by;     /* as requested, or else those keys */
+    json_t *merged; /* keys in `over`, whose cells are averaged after their selection */
     struct choice_scope scope; /* of the first reference */
     struct objective_choice choice;
     enum objective_read read; /* never READ_BEST */
@@ -95,49 +97,13 @@ void run_metrics_each(const struct result_set *set,
 
 /* ---- names.c: arrays of strings, as new references ---- */
 
-/* Of an argument such as "a,b"; NULL without it. */
-json_t *result_names_read(struct json_reader *args, const char *key) MUST_USE;
+/* Of an option such as "a,b"; NULL without it. */
+json_t *result_names_read(const json_t *options, const char *key) MUST_USE;
+bool result_names_have(const json_t *names, const char *name);
 json_t *result_params_averaged(const struct run_table *results) MUST_USE;
 json_t *result_params_varying(const configuration_list *list) MUST_USE;
 /* Appends "a, b and 3 more". */
 void result_names_print(const json_t *names, struct strbuf *out);
-
-/* ---- table.c ---- */
-
-struct result_table {
-    struct result_set set;
-    bool selects; /* `by` was given; else it has all parameters that vary */
-    VEC(const struct result_param *) by;
-    json_t *cells; /* as `winnow table -o json`, in the order of set.results.cells */
-    json_t *shown, *averaged, *selected; /* names */
-    json_t *metrics; /* for each, the runs that lack it at the selected step */
-    size_t outcomes[OUTCOME_NR];
-    size_t usual_runs; /* the most that a cell has */
-    char *caption;
-    json_t *notes;
-};
-
-/* Checks the names, selects and sorts. `show` may be NULL. */
-void result_table_read(struct store_reader *reader,
-                       const struct result_request *request,
-                       const json_t *show,
-                       struct result_table *out);
-/* Whether a shown name is a parameter's, and not a metric's. */
-bool result_table_shows_param(const struct result_table *table, const char *name);
-void result_table_fini(struct result_table *table);
-#define AUTO_RESULT_TABLE CLEANUP(result_table_fini)
-/* Of a parameter of `by`; NULL: the cell has none. */
-const struct result_value *result_cell_value(const struct result_cell *cell,
-                                             const struct result_param *param);
-
-/* ---- table_notes.c: sets `usual_runs`, `caption` and `notes`. */
-void result_table_explain(struct result_table *table);
-
-/* ---- table_layout.c: adds `header`, `labels`, `total`, and the first `rows` with
- * their `cells`. */
-void result_table_put_layout(const struct result_table *table,
-                             size_t limit,
-                             json_t *out);
 
 /* ---- sibling_sample.c ---- */
 

@@ -7,49 +7,80 @@
 
 #include "base/minmax.h"
 #include "store/query/internal.h"
-#include "store/query/results/results.h"
 #include "store/query/results/statistics.h"
+#include "store/query/results/table.h"
+
+/* Of all lines of a figure, and the fewest of one. */
+#define FIGURE_POINTS   20000
+#define LINE_POINTS_MIN 25
 
 struct reading {
     const struct result_table *table;
-    const char *metric;
-    size_t compared; /* leading parameters of `by` that tell the lines apart */
+    const char *metric; /* NULL: each cell's own */
+    size_t compared;    /* leading keys that tell the lines apart */
+    bool has_panels;    /* for those keys that are no methods */
     size_t points_max;
     json_t *series;
+    json_t *colors; /* indexes by the labels of lines */
     bool is_cut, is_interpolated, has_repeated_steps;
 };
 
-static json_t *cell_param(const struct reading *r, size_t cell, const char *name)
+static const char *metric_of(const struct reading *r, const struct table_cell *cell)
 {
-    return json_object_get(
-        json_object_get(json_array_get(r->table->cells, cell), "params"), name);
+    bool is_curve = r->compared == r->table->by.len;
+    const char *objective =
+        cell->objective != NULL ? cell->objective->metric : r->table->set.choice.metric;
+    return text_or(r->metric, text_or(is_curve ? objective : cell->own_metric, ""));
+}
+
+/* A value keeps its colour when others are filtered out. `only` is the line's one
+ * label, or NULL. */
+static json_int_t
+color_of(const struct reading *r, const char *label, const struct result_value *only)
+{
+    json_int_t earlier = 0;
+    for (size_t i = 0; only != NULL && i < only->param->values.len; i++) {
+        earlier += result_value_cmp(only->param->values.ptr[i], only) < 0;
+    }
+    if (json_object_get(r->colors, label) == NULL) {
+        put_named(r->colors, label,
+                  json_integer(only != NULL ? earlier
+                                            : (json_int_t)json_object_size(r->colors)));
+    }
+    return json_int(r->colors, label);
 }
 
 /* Returns the points of the cell's line. Cells of one line are adjacent. */
-static json_t *line_of_cell(const struct reading *r, size_t cell)
+static json_t *line_of_cell(const struct reading *r, const struct table_cell *cell)
 {
     AUTO_STRBUF struct strbuf label = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf panel = STRBUF_INIT(SIZE_MAX / 2);
+    AUTO_STRBUF struct strbuf title = STRBUF_INIT(SIZE_MAX / 2);
     AUTO_JSON json_t *params = json_object();
+    const struct result_value *only = NULL;
     for (size_t i = 0; i < r->compared; i++) {
-        const struct result_param *param = r->table->by.ptr[i];
-        const struct result_value *value =
-            result_cell_value(r->table->set.results.cells.ptr[cell], param);
+        const struct result_value *value = cell->labels.ptr[i];
+        struct strbuf *text =
+            r->has_panels && !key_is_method(r->table, i) ? &panel : &label;
         if (value != NULL) {
-            strbuf_adds(&label, label.len > 0 ? ", " : "");
-            if (!param->has_text) {
-                strbuf_addf(&label, "%s=", param->name);
-            }
-            strbuf_adds(&label, value->text);
-            put_named(params, param->name,
-                      json_incref(cell_param(r, cell, param->name)));
+            only = text == &panel ? only : label.len == 0 ? value : NULL;
+            strbuf_adds(text, text->len > 0 ? ", " : "");
+            table_print_label(r->table, i, value, text);
+            json_copy_member(json_object_get(cell->json, "params"), value->param->name,
+                             params, value->param->name);
         }
     }
     json_t *line = json_array_get(r->series, json_array_size(r->series) - 1);
     if (json_equal(params, json_object_get(line, "params")) == 0) {
-        const char *unnamed = r->compared > 0 ? "(none)" : "mean";
-        line = json_pack("{sosOs[]}", "label",
-                         json_utf8(label.len > 0 ? strbuf_cstr(&label) : unnamed),
-                         "params", params, "points");
+        const char *name = label.len > 0                       ? strbuf_cstr(&label)
+                           : r->compared > 0 && !r->has_panels ? "(none)"
+                                                               : "mean";
+        table_print_metric(r->table, metric_of(r, cell), &title);
+        line =
+            json_pack("{sosOs[]sososIsf}", "label", json_utf8(name), "params", params,
+                      "points", "panel", json_utf8(strbuf_cstr(&panel)), "y_title",
+                      json_utf8(strbuf_cstr(&title)), "color", color_of(r, name, only),
+                      "scale", table_scale(r->table, metric_of(r, cell)));
         json_push(r->series, line);
     }
     return json_object_get(line, "points");
@@ -159,18 +190,14 @@ static void average_curves(struct reading *r, const curve_list *curves, json_t *
     }
 }
 
-static void read_mean_curve(struct reading *r, size_t cell)
+static void read_mean_curve(struct reading *r, const struct table_cell *cell)
 {
-    const struct configuration *best = r->table->set.results.cells.ptr[cell]->best;
     struct db *db = &r->table->set.reader->db;
-    int64_t key = search_name(db, r->metric);
+    int64_t key = search_name(db, metric_of(r, cell));
     json_t *points = line_of_cell(r, cell);
     AUTO_VEC curve_list curves = { 0 };
-    for (size_t i = 0; best != NULL && i < best->runs.len; i++) {
-        if (best->runs.ptr[i]->outcome != OUTCOME_RESULT) {
-            continue;
-        }
-        run_curve curve = run_curve_read(db, best->runs.ptr[i], key);
+    for (size_t i = 0; i < cell->runs.len; i++) {
+        run_curve curve = run_curve_read(db, cell->runs.ptr[i], key);
         keep_ascending(r, &curve);
         if (curve.len > 0) {
             vec_push(&curves, curve);
@@ -188,13 +215,15 @@ static void read_curves(struct reading *r, json_t *out)
 {
     const struct result_table *table = r->table;
     AUTO_STRBUF struct strbuf caption = STRBUF_INIT(SIZE_MAX / 2);
-    for (size_t i = 0; i < table->set.results.cells.len; i++) {
-        read_mean_curve(r, i);
+    for (size_t i = 0; i < table->cells.len; i++) {
+        read_mean_curve(r, &table->cells.ptr[i]);
     }
-    strbuf_addf(&caption, "%s, mean over %s", r->metric,
-                json_array_size(table->averaged) > 0 ? ""
-                                                     : "runs with equal parameters");
+    strbuf_addf(
+        &caption, "%s, mean over %s", table_name(table, json_text(out, "metric")),
+        json_array_size(table->averaged) > 0 ? "" : "runs with equal parameters");
     result_names_print(table->averaged, &caption);
+    strbuf_adds(&caption, json_array_size(table->set.merged) > 0 ? " and over " : "");
+    result_names_print(table->set.merged, &caption);
     if (json_array_size(table->selected) > 0) {
         strbuf_adds(&caption, "; ");
         result_names_print(table->selected, &caption);
@@ -221,22 +250,23 @@ static int compare_values(const void *a, const void *b)
 static void read_slice(const struct reading *r, json_t *out)
 {
     const struct result_table *table = r->table;
-    const struct result_param *param = table->by.ptr[r->compared];
+    const struct result_param *param = table->by.ptr[r->compared].param;
     AUTO_VEC value_list values = { 0 };
     bool is_lacking = false;
-    for (size_t i = 0; i < table->set.results.cells.len; i++) {
-        const struct result_value *value =
-            result_cell_value(table->set.results.cells.ptr[i], param);
-        json_t *metrics = json_object_get(json_array_get(table->cells, i), "metrics");
-        json_t *points = line_of_cell(r, i);
+    for (size_t i = 0; i < table->cells.len; i++) {
+        const struct table_cell *cell = &table->cells.ptr[i];
+        const struct result_value *value = cell->labels.ptr[r->compared];
+        json_t *metrics = json_object_get(cell->json, "metrics");
+        json_t *points = line_of_cell(r, cell);
         is_lacking |= value == NULL;
         if (value != NULL) {
             json_t *point = json_pack("{sosnsnsi}", "x",
                                       param->has_text ? json_utf8(value->text)
                                                       : json_f64(value->number),
                                       "mean", "std", "runs", 0);
-            IGNORE_ERR(json_object_update(point, json_object_get(metrics, r->metric)),
-                       "a cell without a result is a gap");
+            IGNORE_ERR(
+                json_object_update(point, json_object_get(metrics, metric_of(r, cell))),
+                "a cell without a result is a gap");
             json_push(points, point);
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_push(&values, value);
@@ -256,21 +286,49 @@ static void read_slice(const struct reading *r, json_t *out)
     note_if(r, is_lacking, "runs without this parameter are not shown");
 }
 
-/* `by`, with the parameter moved or added to its end. */
-static json_t *read_compared(struct json_reader *args, const char *parameter)
+/* ---- both ---- */
+
+/* The table's default, a test metric, is seldom a curve. */
+static const char *
+choose_metric(const struct result_table *table, bool is_given, bool is_curve)
 {
-    AUTO_JSON json_t *given = result_names_read(args, "by");
-    json_t *by = json_array();
-    for (size_t i = 0; i < json_array_size(given); i++) {
-        json_t *name = json_array_get(given, i);
-        if (parameter == NULL || strcmp(json_string_value(name), parameter) != 0) {
-            json_push(by, json_incref(name));
+    const char *first = NULL;
+    for (size_t i = json_array_size(table->common); i-- > 0;) {
+        const char *name = json_string_value(json_array_get(table->common, i));
+        first = result_table_shows_param(table, name) ? first : name;
+    }
+    if (is_given && (json_array_size(table->shown) > 1 || first == NULL)) {
+        db_fail(&table->set.reader->db, ERR_USAGE, "a plot takes one metric in --show");
+    }
+    if (is_curve && !is_given) {
+        return table->set.uses_own_objectives ? NULL : table->set.choice.metric;
+    }
+    return table->shows_own ? NULL : first;
+}
+
+static bool needs_panels(const struct result_table *table, size_t compared)
+{
+    bool has_method = table->set.uses_own_objectives;
+    for (size_t i = 0; i < compared; i++) {
+        has_method |= key_is_method(table, i);
+    }
+    return has_method
+           && (table->set.keys != NULL
+               || (table->dataset < compared
+                   && param_names_dataset(table->by.ptr[table->dataset].param->name)));
+}
+
+/* Only where it is not the standard deviation, which each point has. */
+static void put_spreads(const struct result_table *table, const json_t *points)
+{
+    for (size_t i = 0; i < json_array_size(points); i++) {
+        json_t *point = json_array_get(points, i);
+        double deviation = json_number_value(json_object_get(point, "std"));
+        double spread = table_spread(table, deviation, (double)json_int(point, "runs"));
+        if (spread != deviation) {
+            json_put(point, "spread", isnan(spread) ? json_null() : json_f64(spread));
         }
     }
-    if (parameter != NULL) {
-        json_push(by, json_utf8(parameter));
-    }
-    return by;
 }
 
 json_t *result_series_read(struct store_reader *reader,
@@ -278,46 +336,45 @@ json_t *result_series_read(struct store_reader *reader,
                            const char *parameter,
                            int64_t points)
 {
-    const struct subject_args given = subject_read_args(args);
-    AUTO_JSON json_t *refs = json_pack("[s]", given.text);
-    AUTO_JSON json_t *by = read_compared(args, parameter);
-    AUTO_JSON json_t *over = result_names_read(args, "over");
-    AUTO_JSON json_t *show = result_names_read(args, "show");
-    AUTO_SEARCH struct search search = { .of = FILTER_WINNOW };
-    const struct result_request request = { refs,       by,
-                                            over,       given.metric,
-                                            given.goal, .filter = &search.filter };
-    search_read_filter(args, &search);
-    if (!db_ok(&reader->db)) {
-        return NULL;
-    }
+    AUTO_JSON json_t *refs = json_pack("[s]", subject_read_args(args).text);
+    AUTO_JSON json_t *colors = json_object();
     AUTO_RESULT_TABLE struct result_table table;
-    result_table_read(reader, &request, show, &table);
-    /* The table's default, a test metric, is seldom a curve. */
+    result_table_read(reader, args, refs, parameter, &table);
     const char *metric =
-        text_or(show == NULL && parameter == NULL
-                    ? table.set.choice.metric
-                    : json_string_value(json_array_get(table.shown, 0)),
-                "");
-    if (json_array_size(show) > 1
-        || (show != NULL && result_table_shows_param(&table, metric))) {
-        db_fail(&reader->db, ERR_USAGE, "a plot takes one metric in --show");
-    }
+        db_ok(&reader->db) ? choose_metric(
+            &table, json_str(args->object, "show") != NULL, parameter == NULL)
+                           : NULL;
     if (!db_ok(&reader->db)) {
         return NULL;
     }
-    json_t *out =
-        json_pack("{sosOso}", "metric", json_utf8(metric), "notes", table.notes,
-                  "params", result_params_varying(&table.set.results.configurations));
+    json_t *out = json_pack(
+        "{sosOsosOss}", "metric", json_utf8(text_or(metric, "result")), "notes",
+        table.notes, "params", result_params_varying(&table.set.results.configurations),
+        "names", table.names, "spread", table_spread_name(&table));
+    json_t *numeric = put_array(out, "numeric_keys");
+    for (size_t i = 0; table.selects && i < table.by.len; i++) {
+        const struct result_param *key = table.by.ptr[i].param;
+        if (!key->has_text && key->values.len > 1) {
+            json_push(numeric, json_utf8(key->name));
+        }
+    }
+    size_t compared = table.by.len - (parameter != NULL);
+    size_t share = LINE_POINTS_MIN + FIGURE_POINTS / (table.cells.len + 1);
     struct reading r = { .table = &table,
                          .metric = metric,
-                         .compared = table.by.len - (parameter != NULL),
-                         .points_max = points > 1 ? (size_t)points : SIZE_MAX,
-                         .series = put_array(out, "series") };
+                         .compared = compared,
+                         .has_panels = needs_panels(&table, compared),
+                         .points_max =
+                             points > 1 ? min_u64((size_t)points, share) : SIZE_MAX,
+                         .series = put_array(out, "series"),
+                         .colors = colors };
     if (parameter != NULL) {
         read_slice(&r, out);
     } else {
         read_curves(&r, out);
+    }
+    for (size_t i = 0; i < json_array_size(r.series); i++) {
+        put_spreads(&table, json_object_get(json_array_get(r.series, i), "points"));
     }
     return out;
 }

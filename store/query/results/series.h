@@ -7,7 +7,7 @@
 
 /* The input of means_figure: the results against `parameter`, or without one the mean
  * learning curves, with at most `points` steps unless that is below 2. Reads the
- * arguments `by`, `over`, `show` and `filter`. New reference; NULL after an error. */
+ * arguments of a table. New reference; NULL after an error. */
 json_t *result_series_read(struct store_reader *reader,
                            struct json_reader *args,
                            const char *parameter,

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table.c – the cells of a table of results, each with the statistics of its metrics.
+/* table.c – reads a table of results, and checks the names that were asked for.
  */
-#include "store/query/results/results.h"
+#include "store/query/results/table.h"
 
 #include <math.h>
-#include <stdlib.h>
 
-#include "base/ascii.h"
-#include "store/query/results/statistics.h"
+#include "core/spec/table_options.h"
+#include "store/query/internal.h"
 
 /* ---- names ---- */
 
@@ -79,229 +78,6 @@ static void check_metric(const struct result_set *set, const char *metric)
     }
 }
 
-/* "acc" for "val_acc" and "Acc/test". Owned. */
-static char *name_without_phase(const char *name)
-{
-    AUTO_STRBUF struct strbuf rest = STRBUF_INIT(SIZE_MAX / 2);
-    for (const char *at = name; *at != '\0'; at += strspn(at, "_-/. ")) {
-        struct str word = str_from_n(at, strcspn(at, "_-/. "));
-        for (size_t i = 0; word_phase(word) == DATA_PHASE_NONE && i < word.len; i++) {
-            strbuf_addc(&rest, ascii_lower(at[i]));
-        }
-        at += word.len;
-    }
-    return mem_strdup(strbuf_cstr(&rest));
-}
-
-static const char *test_counterpart(const char *metric, json_t *metrics)
-{
-    AUTO_FREE char *wanted = name_without_phase(metric);
-    const char *name = NULL;
-    json_t *unused = NULL;
-    json_object_foreach(metrics, name, unused)
-    {
-        AUTO_FREE char *plain = name_without_phase(name);
-        if (name_phase(str_from(name)) == DATA_PHASE_TEST
-            && strcmp(plain, wanted) == 0) {
-            return name;
-        }
-    }
-    return metric;
-}
-
-static void show_counterpart(struct result_table *table, const char *objective)
-{
-    if (objective == NULL) {
-        return;
-    }
-    const char *name = test_counterpart(objective, table->metrics);
-    for (size_t i = 0; i < json_array_size(table->shown); i++) {
-        if (strcmp(json_string_value(json_array_get(table->shown, i)), name) == 0) {
-            return;
-        }
-    }
-    json_push(table->shown, json_utf8(name));
-}
-
-static void choose_shown(struct result_table *table, const json_t *show)
-{
-    const struct result_set *set = &table->set;
-    for (size_t i = 0; i < json_array_size(show); i++) {
-        const char *name = json_string_value(json_array_get(show, i));
-        check_metric(&table->set, is_param(&table->set.results, name) ? NULL : name);
-        json_push(table->shown, json_utf8(name));
-    }
-    if (json_array_size(show) == 0) {
-        show_counterpart(table, set->choice.metric);
-        for (size_t i = 0; set->uses_own_objectives && i < set->sweeps.len; i++) {
-            show_counterpart(table, set->sweeps.ptr[i].objective.metric);
-        }
-    }
-}
-
-/* ---- cells ---- */
-
-const struct result_value *result_cell_value(const struct result_cell *cell,
-                                             const struct result_param *param)
-{
-    return value_list_find(&cell->configurations.ptr[0]->values, param);
-}
-
-struct sorted_cell {
-    struct result_cell *cell;
-    const struct result_table *table;
-};
-
-static int compare_cells(const void *left, const void *right)
-{
-    const struct sorted_cell *a = left;
-    const struct sorted_cell *b = right;
-    int order = 0;
-    for (size_t i = 0; i < a->table->by.len && order == 0; i++) {
-        const struct result_param *param = a->table->by.ptr[i];
-        order = result_value_cmp(result_cell_value(a->cell, param),
-                                 result_cell_value(b->cell, param));
-    }
-    return order;
-}
-
-static void sort_cells(struct result_table *table)
-{
-    struct run_table *results = &table->set.results;
-    AUTO_FREE struct sorted_cell *all =
-        mem_alloc_array(results->cells.len + 1, sizeof *all);
-    for (size_t i = 0; i < results->cells.len; i++) {
-        all[i] = (struct sorted_cell){ results->cells.ptr[i], table };
-    }
-    qsort(all, results->cells.len, sizeof *all, compare_cells);
-    for (size_t i = 0; i < results->cells.len; i++) {
-        results->cells.ptr[i] = all[i].cell;
-    }
-}
-
-struct measuring {
-    struct result_table *table;
-    struct map_str by_name;      /* struct statistics */
-    const struct map_str *taken; /* names that are left out */
-};
-
-static void measure_metric(void *ctx, const char *name, double value, bool is_at_step)
-{
-    struct measuring *m = ctx;
-    struct statistics *stats = map_str_get(&m->by_name, str_from(name));
-    if (m->taken != NULL && map_str_has(m->taken, str_from(name))) {
-        return;
-    }
-    if (!is_at_step || json_object_get(m->table->metrics, name) == NULL) {
-        put_named(m->table->metrics, name,
-                  json_integer(json_int(m->table->metrics, name) + !is_at_step));
-    }
-    if (isnan(value)) {
-        return;
-    }
-    if (stats == NULL) {
-        stats = mem_alloc(sizeof *stats);
-        map_str_set(&m->by_name, str_from(name), stats);
-    }
-    statistics_add(stats, value);
-}
-
-static void put_statistics(struct measuring *m, json_t *metrics)
-{
-    const char *name = NULL;
-    void *item = NULL;
-    for (size_t at = 0; map_str_next(&m->by_name, &at, &name, &item);) {
-        const struct statistics *stats = item;
-        put_named(metrics, name,
-                  json_pack("{sososI}", "mean", json_f64(statistics_mean(stats)), "std",
-                            statistics_deviation(stats), "runs",
-                            (json_int_t)stats->count));
-    }
-    map_str_destroy_all(&m->by_name, mem_free);
-}
-
-/* The parent of a configuration's folds often logs the test score of a final fit. */
-static void
-put_results(struct result_table *table, const struct configuration *best, json_t *row)
-{
-    struct measuring own = { .table = table };
-    struct measuring of_parents = { .table = table, .taken = &own.by_name };
-    for (size_t i = 0; i < best->runs.len; i++) {
-        const struct result_run *run = best->runs.ptr[i];
-        if (run->outcome == OUTCOME_RESULT) {
-            json_push(json_object_get(row, "run_ids"), json_string(run->id.hex));
-            run_metrics_each(&table->set, run, measure_metric, &own);
-        }
-    }
-    for (size_t i = 0; i < best->runs.len; i++) {
-        const struct result_run *parent = best->runs.ptr[i]->parent;
-        if (parent != NULL && parent->name != NULL && !parent->has_rivals_below
-            && (i == 0 || parent != best->runs.ptr[i - 1]->parent)) {
-            run_metrics_each(&table->set, parent, measure_metric, &of_parents);
-        }
-    }
-    put_statistics(&own, json_object_get(row, "metrics"));
-    put_statistics(&of_parents, json_object_get(row, "metrics"));
-}
-
-/* Else it only holds the place of a matrix's cell without trials. */
-static bool was_tried(const struct configuration *configuration)
-{
-    const run_list *runs = &configuration->runs;
-    return runs->len != 1 || runs->ptr[0]->name != NULL || runs->ptr[0]->repeat > 0;
-}
-
-static json_t *count_left_out(struct result_table *table,
-                              const struct result_cell *cell)
-{
-    json_t *counts = json_object();
-    for (size_t i = 0; i < cell->configurations.len; i++) {
-        const run_list *runs = &cell->configurations.ptr[i]->runs;
-        for (size_t k = 0; k < runs->len && was_tried(cell->configurations.ptr[i]);
-             k++) {
-            enum run_outcome outcome = runs->ptr[k]->outcome;
-            const char *key = run_outcome_name(outcome);
-            table->outcomes[outcome]++;
-            if (outcome != OUTCOME_RESULT) {
-                json_put_i64(counts, key, json_int(counts, key) + 1);
-            }
-        }
-    }
-    return counts;
-}
-
-static void put_value(json_t *params, const struct result_value *value)
-{
-    if (value != NULL) {
-        put_named(params, value->param->name,
-                  value->param->is_chosen
-                      ? typed_value(value->kind, value->text)
-                      : value_json(logged_value_of(value->param->name, value->text)));
-    }
-}
-
-static json_t *describe_cell(struct result_table *table, const struct result_cell *cell)
-{
-    json_int_t tried = 0;
-    for (size_t i = 0; i < cell->configurations.len; i++) {
-        tried += was_tried(cell->configurations.ptr[i]);
-    }
-    json_t *params = json_object();
-    json_t *row =
-        json_pack("{sos{}sIs[]so}", "params", params, "metrics", "configurations",
-                  tried, "run_ids", "left_out", count_left_out(table, cell));
-    for (size_t i = 0; i < table->by.len; i++) {
-        put_value(params, result_cell_value(cell, table->by.ptr[i]));
-    }
-    if (cell->best != NULL) {
-        for (size_t i = 0; i < cell->best->values.len; i++) {
-            put_value(params, cell->best->values.ptr[i]);
-        }
-        put_results(table, cell->best, row);
-    }
-    return row;
-}
-
 /* ---- the table ---- */
 
 static void find_selected(struct result_table *table)
@@ -340,42 +116,102 @@ static void check_objective(const struct result_table *table,
     }
 }
 
+static void check_names(struct result_table *table,
+                        const struct result_request *request)
+{
+    AUTO_JSON json_t *last = json_pack("[s*]", request->last);
+    check_params(table, request->by);
+    check_params(table, last);
+    check_params(table, request->over);
+    check_metric(&table->set, request->metric);
+    for (size_t i = 0; i < json_array_size(table->common); i++) {
+        const char *name = json_string_value(json_array_get(table->common, i));
+        check_metric(&table->set, is_param(&table->set.results, name) ? NULL : name);
+    }
+    const char *label = NULL;
+    json_t *metric = NULL;
+    json_object_foreach(table->own_metrics, label, metric)
+    {
+        check_metric(&table->set, json_string_value(metric));
+    }
+}
+
+/* `show` has names, and pairs of a label and its metric. */
+static void split_shown(struct result_table *table)
+{
+    AUTO_JSON json_t *show = result_names_read(table->options, "show");
+    table->own_metrics = table_option_pairs(json_object_get(table->options, "show"));
+    json_object_del(table->own_metrics, "");
+    for (size_t i = 0; i < json_array_size(show); i++) {
+        if (strchr(json_string_value(json_array_get(show, i)), '=') == NULL) {
+            json_array_append(table->common, json_array_get(show, i));
+        }
+    }
+}
+
+/* The merged ones come last, until table_merge_cells removes them. */
+static void find_keys(struct result_table *table)
+{
+    struct run_table *results = &table->set.results;
+    AUTO_JSON json_t *by = table->selects
+                               ? json_copy(table->set.by)
+                               : result_params_varying(&results->configurations);
+    json_array_extend(by, table->set.merged);
+    for (size_t i = 0; i < json_array_size(by); i++) {
+        const struct table_key key = {
+            .param = run_table_param(results, json_string_value(json_array_get(by, i)))
+        };
+        vec_push(&table->by, key);
+    }
+}
+
 void result_table_read(struct store_reader *reader,
-                       const struct result_request *request,
-                       const json_t *show,
+                       struct json_reader *args,
+                       const json_t *refs,
+                       const char *last,
                        struct result_table *out)
 {
-    struct result_request wanted = *request;
-    wanted.shown = json_string_value(json_array_get(show, 0));
-    *out = (struct result_table){ .set = result_set_read(reader, &wanted),
-                                  .cells = json_array(),
+    json_t *options = table_options_merge(reader, args, refs);
+    *out = (struct result_table){ .options = options,
+                                  .names = table_option_pairs(
+                                      json_object_get(options, "names")),
+                                  .common = json_array(),
                                   .shown = json_array(),
                                   .notes = json_array(),
                                   .selected = json_array(),
+                                  .percent = json_object(),
                                   .metrics = json_object() };
-    struct run_table *results = &out->set.results;
-    out->selects = json_array_size(out->set.by) > 0;
-    out->averaged = result_params_averaged(results);
-    check_params(out, request->by);
-    check_params(out, request->over);
-    check_metric(&out->set, request->metric);
-    run_table_select(results, out->selects);
+    split_shown(out);
+    AUTO_JSON json_t *by = result_names_read(options, "by");
+    AUTO_JSON json_t *over = result_names_read(options, "over");
+    AUTO_SEARCH struct search search = { .of = FILTER_WINNOW };
+    struct result_request request = { refs,
+                                      by,
+                                      over,
+                                      .shown = json_string_value(
+                                          json_array_get(out->common, 0)),
+                                      .filter = &search.filter,
+                                      .last = last };
+    json_read_opt_str(args, "metric", &request.metric);
+    json_read_opt_str(args, "goal", &request.goal);
+    json_read_opt_str(args, "read", &request.read);
+    search_read_filter(args, &search);
+    if (!db_ok(&reader->db)) {
+        return;
+    }
+    out->set = result_set_read(reader, &request);
+    out->selects = json_array_size(out->set.by) + json_array_size(out->set.merged) > 0;
+    out->averaged = result_params_averaged(&out->set.results);
+    check_names(out, &request);
+    run_table_select(&out->set.results, out->selects);
     find_selected(out);
-    check_objective(out, request);
-    AUTO_JSON json_t *by = out->selects
-                               ? json_incref(out->set.by)
-                               : result_params_varying(&results->configurations);
-    for (size_t i = 0; i < json_array_size(by); i++) {
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_push(&out->by,
-                 run_table_param(results, json_string_value(json_array_get(by, i))));
-    }
-    sort_cells(out);
-    for (size_t i = 0; i < results->cells.len; i++) {
-        json_push(out->cells, describe_cell(out, results->cells.ptr[i]));
-    }
-    choose_shown(out, show);
+    check_objective(out, &request);
+    find_keys(out);
+    table_cells_read(out);
+    table_choose_shown(out);
     result_table_explain(out);
+    table_merge_cells(out);
+    table_choose_roles(out);
 }
 
 bool result_table_shows_param(const struct result_table *table, const char *name)
@@ -385,12 +221,18 @@ bool result_table_shows_param(const struct result_table *table, const char *name
 
 void result_table_fini(struct result_table *table)
 {
-    json_t *const parts[] = { table->cells,    table->shown,    table->notes,
-                              table->selected, table->averaged, table->metrics };
+    json_t *const parts[] = { table->options, table->names,    table->own_metrics,
+                              table->common,  table->percent,  table->shown,
+                              table->notes,   table->selected, table->averaged,
+                              table->metrics };
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         json_decref(parts[i]);
     }
     mem_free(table->caption);
     vec_fini(&table->by);
+    for (size_t i = 0; i < table->cells.len; i++) {
+        table_cell_fini(&table->cells.ptr[i]);
+    }
+    vec_fini(&table->cells);
     result_set_fini(&table->set);
 }

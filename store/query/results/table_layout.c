@@ -1,289 +1,335 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* table_layout.c – arranges and formats a table of results, for the terminal, Markdown,
- * LaTeX and the page alike. */
-#include "store/query/results/results.h"
+/* table_layout.c – arranges a table of results in rows and columns, for the terminal,
+ * Markdown, LaTeX and the page alike. */
+#include "store/query/results/table.h"
 
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/sort.h"
-#include "core/metric_name.h"
-
-#define EMPTY "–"
 /* With more values, the last name of `by` stays in the rows. */
 #define PIVOT_COLUMNS_MAX 100
-/* Significant digits of a mean: without a spread, and at most. */
-#define DIGITS_USUAL 4
-#define DIGITS_MAX   8
+#define TEXT_INIT         STRBUF_INIT(SIZE_MAX / 2)
 
-struct column {
-    const char *name;                 /* of its metric or parameter */
-    const struct result_value *pivot; /* the value that its cells have */
-    int last_digit;                   /* as a power of ten */
-    double best;                      /* NaN: unknown */
+/* A shown name. */
+struct part {
+    const char *name; /* NULL: each cell's own metric */
+    json_t *entries;
+    bool is_repeated; /* under each label of the last key */
 };
 
 struct layout {
     const struct result_table *table;
-    const struct result_param *pivot; /* NULL: a column for each shown name */
-    size_t labels;
-    VEC(struct column) columns;
+    size_t labels; /* keys in the rows */
+    struct cell_groups rows, columns;
+    VEC(struct part) parts;
+    size_t repeated;
+    enum {
+        IN_ENTRIES,
+        IN_ROWS,
+        IN_COLUMNS
+    } metric_place; /* where own metrics are named */
+    bool has_bold;
 };
 
-static const struct result_cell *cell_at(const struct layout *layout, size_t i)
+static bool key_is_column(const struct result_table *table, size_t key)
 {
-    return layout->table->set.results.cells.ptr[i];
+    return table->selects && key > 0 && key + 1 == table->by.len
+           && table->by.ptr[key].param->values.len <= PIVOT_COLUMNS_MAX;
 }
 
-static bool
-is_in_column(const struct layout *layout, size_t cell, const struct column *column)
+static bool key_is_row(const struct result_table *table, size_t key)
 {
-    return layout->pivot == NULL
-           || result_cell_value(cell_at(layout, cell), layout->pivot) == column->pivot;
+    return !key_is_column(table, key);
 }
 
-static const json_t *
-statistics_at(const struct layout *layout, size_t cell, const char *metric)
+static const struct result_value *last_label(const struct table_cell *cell)
 {
-    return json_object_get(
-        json_object_get(json_array_get(layout->table->cells, cell), "metrics"), metric);
+    return cell->labels.ptr[cell->labels.len - 1];
 }
-
-static double number_of(const json_t *stats, const char *key)
-{
-    double value = 0;
-    return json_f64_value(json_object_get(stats, key), &value) == ERR_OK ? value
-                                                                         : (double)NAN;
-}
-
-/* ---- columns ---- */
 
 static int compare_columns(const void *a, const void *b)
 {
-    return result_value_cmp(((const struct column *)a)->pivot,
-                            ((const struct column *)b)->pivot);
+    return table_label_cmp(last_label(((const cell_group *)a)->ptr[0]),
+                           last_label(((const cell_group *)b)->ptr[0]));
 }
 
-static void find_pivot_columns(struct layout *layout, const char *name)
+static bool is_average(const struct result_table *table, const struct table_cell *cell)
 {
-    CLEANUP(map_u64_fini) struct map_u64 seen = { 0 };
-    for (size_t i = 0; i < json_array_size(layout->table->cells); i++) {
-        const struct result_value *value =
-            result_cell_value(cell_at(layout, i), layout->pivot);
-        if (map_u64_set(&seen, value != NULL ? value->index + 1 : 0, layout) == NULL) {
-            vec_push(&layout->columns,
-                     ((struct column){ .name = name, .pivot = value }));
+    return cell->is_rank
+           || (table->dataset < cell->labels.len
+               && cell->labels.ptr[table->dataset] == &label_average);
+}
+
+/* ---- parts ---- */
+
+/* The first cell with a result, or else the first. */
+static const struct table_cell *representative(const cell_group *cells)
+{
+    for (size_t i = 0; i < cells->len; i++) {
+        if (cells->ptr[i]->runs.len > 0) {
+            return cells->ptr[i];
         }
     }
-    if (layout->columns.len > 0) {
-        qsort(layout->columns.ptr, layout->columns.len, sizeof *layout->columns.ptr,
-              compare_columns);
-    }
+    return cells->ptr[0];
 }
 
-static void find_columns(struct layout *layout)
+/* A fact about each row, such as a method's number of parameters, needs only one
+ * column. */
+static bool describes_rows(const struct layout *layout, const struct part *part)
 {
     const struct result_table *table = layout->table;
-    layout->labels = table->by.len;
-    if (table->selects && table->by.len > 1 && json_array_size(table->shown) == 1
-        && table->by.ptr[table->by.len - 1]->values.len <= PIVOT_COLUMNS_MAX) {
-        layout->pivot = table->by.ptr[--layout->labels];
-        find_pivot_columns(layout, json_string_value(json_array_get(table->shown, 0)));
-        return;
+    bool is_constant = part->name != NULL && json_array_size(table->shown) > 1
+                       && layout->columns.all.len > 1;
+    for (size_t i = 0; i < table->cells.len && is_constant; i++) {
+        const struct table_cell *cell = &table->cells.ptr[i];
+        const struct table_cell *first =
+            representative(&layout->rows.all.ptr[layout->rows.of_cell.ptr[i]]);
+        is_constant = cell->runs.len == 0 || is_average(table, cell)
+                      || (result_table_shows_param(table, part->name)
+                              ? json_equal(table_entry(table, part->entries, cell),
+                                           table_entry(table, part->entries, first))
+                              : table_cell_number(cell, part->name, "mean")
+                                    == table_cell_number(first, part->name, "mean"));
     }
-    for (size_t i = 0; i < json_array_size(table->shown); i++) {
-        vec_push(&layout->columns,
-                 ((struct column){
-                     .name = json_string_value(json_array_get(table->shown, i)) }));
-    }
+    return is_constant;
 }
 
-/* 1 if higher is better, -1 if lower is, and NaN if that is unknown. */
-static double direction_of(const struct result_set *set, const char *metric)
+static void add_part(struct layout *layout, const char *name)
 {
-    bool known = false;
-    if (strcmp(metric, text_or(set->choice.metric, "")) == 0
-        && set->choice.goal_source != CHOICE_UNKNOWN) {
-        return set->choice.goal == GOAL_MAX ? 1 : -1;
-    }
-    bool is_max = metric_is_max(str_from(metric), &known);
-    return !metric_goal_is_certain(str_from(metric)) ? (double)NAN : is_max ? 1 : -1;
+    struct part part = { .name = name, .entries = table_entries(layout->table, name) };
+    part.is_repeated =
+        layout->labels < layout->table->by.len && !describes_rows(layout, &part);
+    layout->repeated += part.is_repeated;
+    vec_push(&layout->parts, part);
 }
 
-static int magnitude(double value)
+/* Whether the cells of each group show one metric. */
+static bool share_metrics(const struct result_table *table,
+                          const struct cell_groups *groups)
 {
-    return value != 0 && isfinite(value) ? (int)floor(log10(fabs(value))) : 0;
-}
-
-/* A typical spread gets two digits, or one if that is at least 3. */
-static void measure_column(const struct layout *layout, struct column *column)
-{
-    double direction = direction_of(&layout->table->set, column->name);
-    AUTO_VEC VEC(double) spreads = { 0 };
-    AUTO_VEC VEC(double) sizes = { 0 };
-    double best = (double)NAN;
-    for (size_t i = 0; i < json_array_size(layout->table->cells); i++) {
-        const json_t *stats = is_in_column(layout, i, column)
-                                  ? statistics_at(layout, i, column->name)
-                                  : NULL;
-        if (isfinite(number_of(stats, "mean"))) {
-            best = fmax(best, direction * number_of(stats, "mean"));
-            vec_push(&sizes, fabs(number_of(stats, "mean")));
-        }
-        if (number_of(stats, "std") > 0) {
-            vec_push(&spreads, number_of(stats, "std"));
+    bool share = table->shows_own;
+    for (size_t i = 0; i < groups->all.len; i++) {
+        const cell_group *cells = &groups->all.ptr[i];
+        const char *metric = text_or(representative(cells)->own_metric, "");
+        for (size_t k = 0; k < cells->len && share; k++) {
+            share = strcmp(text_or(cells->ptr[k]->own_metric, metric), metric) == 0;
         }
     }
-    column->best = sizes.len > 1 ? direction * best : (double)NAN;
-    column->last_digit =
-        spreads.len > 0 ? magnitude(median_of(spreads.ptr, spreads.len) / 3)
-        : sizes.len > 0 ? magnitude(median_of(sizes.ptr, sizes.len)) - DIGITS_USUAL + 1
-                        : 0;
+    return share;
 }
 
-/* ---- entries ---- */
-
-static void print_number(double value, int last_digit, struct strbuf *out)
+static void print_own_metric(const struct result_table *table,
+                             const struct table_cell *cell,
+                             struct strbuf *out)
 {
-    int digits = magnitude(value) - last_digit;
-    if (value != 0 && (magnitude(value) >= DIGITS_MAX || last_digit < -DIGITS_MAX)) {
-        strbuf_addf(out, "%.*e",
-                    digits < 0            ? 0
-                    : digits < DIGITS_MAX ? digits
-                                          : 2,
-                    value);
-    } else {
-        strbuf_addf(out, "%.*f",
-                    last_digit < 0 && last_digit >= -DIGITS_MAX ? -last_digit : 0,
-                    value);
+    if (cell->own_metric != NULL && cell->best != NULL) {
+        strbuf_addf(out, " (%s)", table_name(table, cell->own_metric));
     }
 }
 
-/* A cell gets more digits than its column if its mean or spread would vanish. */
-static void print_statistics(const json_t *stats, int last_digit, struct strbuf *out)
+/* ---- the header ---- */
+
+static void
+print_part(const struct layout *layout, const struct part *part, struct strbuf *out)
 {
-    double mean = number_of(stats, "mean");
-    double spread = number_of(stats, "std");
-    int needed = spread > 0  ? magnitude(2 * spread)
-                 : mean != 0 ? magnitude(mean) - 1
-                             : last_digit;
-    last_digit = needed < last_digit ? needed : last_digit;
-    last_digit = last_digit > magnitude(mean) - DIGITS_MAX
-                     ? last_digit
-                     : magnitude(mean) - DIGITS_MAX + 1;
-    print_number(mean, last_digit, out);
-    if (!isnan(spread)) {
-        strbuf_adds(out, " ± ");
-        print_number(spread, last_digit, out);
+    table_print_metric(layout->table, text_or(part->name, "result"), out);
+}
+
+static void add_title(json_t *out, const char *group, const char *title)
+{
+    AUTO_FREE char *whole = mem_printf(
+        "%s%s%s", group, group[0] != '\0' && title[0] != '\0' ? " " : "", title);
+    json_push(json_object_get(out, "header"), json_utf8(whole));
+    json_array_append_new(json_object_get(out, "subheader"), json_utf8(title));
+}
+
+static void add_group(json_t *out, const char *title, size_t span)
+{
+    json_array_append_new(
+        json_object_get(out, "groups"),
+        json_pack("{sosI}", "text", json_utf8(title), "span", (json_int_t)span));
+}
+
+static void
+add_column_titles(const struct layout *layout, const cell_group *column, json_t *out)
+{
+    AUTO_STRBUF struct strbuf group = TEXT_INIT;
+    table_print_label(layout->table, layout->labels, last_label(column->ptr[0]),
+                      &group);
+    if (layout->metric_place == IN_COLUMNS) {
+        print_own_metric(layout->table, representative(column), &group);
+    }
+    add_group(out, strbuf_cstr(&group), layout->repeated);
+    for (size_t i = 0; i < layout->parts.len; i++) {
+        AUTO_STRBUF struct strbuf title = TEXT_INIT;
+        print_part(layout, &layout->parts.ptr[i], &title);
+        if (layout->parts.ptr[i].is_repeated) {
+            add_title(out, strbuf_cstr(&group),
+                      layout->repeated > 1 ? strbuf_cstr(&title) : "");
+        }
     }
 }
 
-static json_t *value_entry(const struct result_value *value)
-{
-    return json_pack("{so}", "text", json_utf8(value != NULL ? value->text : EMPTY));
-}
-
-static json_t *
-result_entry(const struct layout *layout, size_t cell, const struct column *column)
+static void put_header(const struct layout *layout, json_t *out)
 {
     const struct result_table *table = layout->table;
-    const struct configuration *best = cell_at(layout, cell)->best;
-    const json_t *stats = statistics_at(layout, cell, column->name);
-    if (best != NULL && result_table_shows_param(table, column->name)) {
-        return value_entry(
-            value_list_find(&best->values, map_str_get(&table->set.results.params,
-                                                       str_from(column->name))));
+    const json_t *header = put_array(out, "header");
+    if (layout->repeated > 1) {
+        json_put(out, "groups", json_array());
+        json_put(out, "subheader", json_array());
     }
-    if (best == NULL || stats == NULL) {
-        return value_entry(NULL);
+    for (size_t i = 0; i < layout->labels; i++) {
+        add_title(out, "", table_name(table, table->by.ptr[i].param->name));
     }
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
-    size_t runs = (size_t)json_int(stats, "runs");
-    print_statistics(stats, column->last_digit, &text);
-    if (runs != table->usual_runs) {
-        strbuf_addf(&text, " (n=%zu)", runs);
+    for (size_t i = 0; i < layout->parts.len; i++) {
+        AUTO_STRBUF struct strbuf title = TEXT_INIT;
+        print_part(layout, &layout->parts.ptr[i], &title);
+        if (!layout->parts.ptr[i].is_repeated) {
+            add_title(out, "", strbuf_cstr(&title));
+        }
     }
-    json_t *entry = json_object_with("text", strbuf_cstr(&text));
-    json_put_i64(entry, "cell", (int64_t)cell);
-    if (fabs(number_of(stats, "mean") - column->best)
-        <= RESULT_TIE_TOLERANCE * fabs(column->best)) {
-        json_put_bool(entry, "best", true);
+    add_group(out, "", json_array_size(header));
+    for (size_t i = 0; layout->repeated > 0 && i < layout->columns.all.len; i++) {
+        add_column_titles(layout, &layout->columns.all.ptr[i], out);
     }
-    return entry;
 }
 
 /* ---- rows ---- */
 
-static bool is_in_row(const struct layout *layout, size_t cell, size_t first)
+static void name_own_metric(const struct result_table *table,
+                            const struct table_cell *cell,
+                            json_t *entry)
 {
-    bool same = cell < json_array_size(layout->table->cells);
-    for (size_t i = 0; i < layout->labels && same; i++) {
-        const struct result_param *param = layout->table->by.ptr[i];
-        same = result_cell_value(cell_at(layout, cell), param)
-               == result_cell_value(cell_at(layout, first), param);
-    }
-    return same;
+    AUTO_STRBUF struct strbuf text = TEXT_INIT;
+    strbuf_adds(&text, json_text(entry, "text"));
+    print_own_metric(table, cell, &text);
+    json_put(entry, "text", json_utf8(strbuf_cstr(&text)));
 }
 
-/* Cells are sorted like the columns. */
-static json_t *make_row(const struct layout *layout, size_t first, size_t end)
+/* `cell` is NULL where the row has none. */
+static void add_entries(struct layout *layout,
+                        const struct table_cell *cell,
+                        bool are_repeated,
+                        json_t *row)
 {
+    const struct result_table *table = layout->table;
+    for (size_t i = 0; i < layout->parts.len; i++) {
+        const struct part *part = &layout->parts.ptr[i];
+        if (part->is_repeated != are_repeated) {
+            continue;
+        }
+        json_t *entry = cell != NULL
+                            ? json_incref(table_entry(table, part->entries, cell))
+                            : table_label_entry(table, NULL);
+        if (cell != NULL && part->name == NULL && layout->metric_place == IN_ENTRIES) {
+            name_own_metric(table, cell, entry);
+        }
+        layout->has_bold |= json_flag(entry, "best");
+        json_push(row, entry);
+    }
+}
+
+/* Its cells are sorted like the columns. */
+static json_t *make_row(struct layout *layout, const cell_group *cells)
+{
+    const struct result_table *table = layout->table;
+    const struct table_cell *first = representative(cells);
     json_t *row = json_array();
     for (size_t i = 0; i < layout->labels; i++) {
-        json_push(row, value_entry(result_cell_value(cell_at(layout, first),
-                                                     layout->table->by.ptr[i])));
+        json_push(row, table_label_entry(table, first->labels.ptr[i]));
     }
-    for (size_t i = 0, cell = first; i < layout->columns.len; i++) {
-        const struct column *column = &layout->columns.ptr[i];
-        bool exists = cell < end && is_in_column(layout, cell, column);
-        json_push(row, exists ? result_entry(layout, cell, column) : value_entry(NULL));
-        cell += exists && layout->pivot != NULL;
+    if (layout->metric_place == IN_ROWS) {
+        name_own_metric(
+            table, first,
+            json_array_get(row, table->dataset < layout->labels ? table->dataset : 0));
+    }
+    add_entries(layout, first, false, row);
+    for (size_t i = 0, next = 0; layout->repeated > 0 && i < layout->columns.all.len;
+         i++) {
+        bool exists = next < cells->len
+                      && last_label(cells->ptr[next])
+                             == last_label(layout->columns.all.ptr[i].ptr[0]);
+        add_entries(layout, exists ? cells->ptr[next++] : NULL, true, row);
     }
     return row;
 }
 
-/* A number alone would not say what the column is. */
-static json_t *column_title(const struct layout *layout, const struct column *column)
+/* Adds the cell to the list, and its index there to the entries of its metrics. */
+static void
+list_cell(const struct layout *layout, const struct table_cell *cell, json_t *list)
 {
-    if (layout->pivot == NULL) {
-        return json_utf8(column->name);
+    for (size_t i = 0; i < layout->parts.len; i++) {
+        const struct part *part = &layout->parts.ptr[i];
+        if (!isnan(table_cell_number(cell, part->name, "mean"))) {
+            json_put_i64(table_entry(layout->table, part->entries, cell), "cell",
+                         (int64_t)json_array_size(list));
+        }
     }
-    const struct result_value *value = column->pivot;
-    bool is_word = value != NULL && logged_value(value->text).kind == VALUE_STR;
-    AUTO_FREE char *named =
-        mem_printf("%s=%s", layout->pivot->name, value != NULL ? value->text : EMPTY);
-    return json_utf8(is_word ? value->text : named);
+    json_array_append(list, cell->json);
+}
+
+static void put_rows(struct layout *layout, size_t limit, json_t *out)
+{
+    const struct result_table *table = layout->table;
+    json_t *rows = put_array(out, "rows");
+    json_t *cells = put_array(out, "cells");
+    for (size_t i = 0; i < table->cells.len && layout->rows.of_cell.ptr[i] < limit;
+         i++) {
+        if (!is_average(table, &table->cells.ptr[i])) {
+            list_cell(layout, &table->cells.ptr[i], cells);
+        }
+    }
+    for (size_t i = 0; i < layout->rows.all.len && i < limit; i++) {
+        json_push(rows, make_row(layout, &layout->rows.all.ptr[i]));
+    }
+}
+
+static void explain_bold(const struct result_table *table, json_t *out)
+{
+    AUTO_STRBUF struct strbuf text = TEXT_INIT;
+    for (size_t i = 0; i < table->by.len; i++) {
+        if (key_is_method(table, i) && !table->by.ptr[i].is_detail) {
+            strbuf_addf(&text, "%s%s", text.len > 0 ? " and " : "; bold: the best ",
+                        table_name(table, table->by.ptr[i].param->name));
+        }
+    }
+    json_put(out, "bold_caption", json_utf8(strbuf_cstr(&text)));
 }
 
 void result_table_put_layout(const struct result_table *table,
                              size_t limit,
                              json_t *out)
 {
-    struct layout layout = { .table = table };
-    json_t *header = put_array(out, "header");
-    json_t *rows = put_array(out, "rows");
-    find_columns(&layout);
-    for (size_t i = 0; i < layout.labels; i++) {
-        json_push(header, json_utf8(table->by.ptr[i]->name));
+    bool has_columns = table->by.len > 0 && key_is_column(table, table->by.len - 1);
+    struct layout layout = { .table = table,
+                             .labels = table->by.len - has_columns,
+                             .rows = cell_groups_find(table, key_is_row),
+                             .columns = cell_groups_find(table, key_is_column) };
+    if (layout.columns.all.len > 1) {
+        qsort(layout.columns.all.ptr, layout.columns.all.len, sizeof(cell_group),
+              compare_columns);
     }
-    for (size_t i = 0; i < layout.columns.len; i++) {
-        measure_column(&layout, &layout.columns.ptr[i]);
-        json_push(header, column_title(&layout, &layout.columns.ptr[i]));
+    layout.metric_place = share_metrics(table, &layout.columns) ? IN_COLUMNS
+                          : layout.labels > 0 && share_metrics(table, &layout.rows)
+                              ? IN_ROWS
+                              : IN_ENTRIES;
+    if (table->shows_own) {
+        add_part(&layout, NULL);
     }
-    json_t *cells = put_array(out, "cells");
-    size_t total = 0;
-    for (size_t first = 0, end = 0; first < json_array_size(table->cells);
-         first = end, total++) {
-        for (; is_in_row(&layout, end, first); end++) {
-            if (total < limit) {
-                json_push(cells, json_incref(json_array_get(table->cells, end)));
-            }
-        }
-        if (total < limit) {
-            json_push(rows, make_row(&layout, first, end));
-        }
+    for (size_t i = 0; i < json_array_size(table->common); i++) {
+        add_part(&layout, json_string_value(json_array_get(table->common, i)));
     }
+    put_header(&layout, out);
+    put_rows(&layout, limit, out);
     json_put_i64(out, "labels", (int64_t)layout.labels);
-    json_put_i64(out, "total", (int64_t)total);
-    vec_fini(&layout.columns);
+    json_put_i64(out, "total", (int64_t)layout.rows.all.len);
+    if (layout.has_bold) {
+        explain_bold(table, out);
+    }
+    for (size_t i = 0; i < layout.parts.len; i++) {
+        json_decref(layout.parts.ptr[i].entries);
+    }
+    vec_fini(&layout.parts);
+    cell_groups_fini(&layout.rows);
+    cell_groups_fini(&layout.columns);
 }

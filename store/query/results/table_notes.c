@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* table_notes.c – the caption of a table of results, and notes on what it lacks. */
-#include "store/query/results/results.h"
+#include "store/query/results/table.h"
 
 #include "core/matrix_tags.h"
 #include "core/spec/point.h"
@@ -53,7 +53,9 @@ static void print_runs(const struct result_table *table,
         strbuf_adds(out, table->usual_runs == 1 ? ", one run each" : "");
         return;
     }
-    strbuf_addf(out, ", mean ± std of %zu ", table->usual_runs);
+    bool has_spread = strcmp(table_spread_name(table), "none") != 0;
+    strbuf_addf(out, ", mean%s%s of %zu ", has_spread ? " ± " : "",
+                has_spread ? table_spread_name(table) : "", table->usual_runs);
     if (first == NULL) {
         strbuf_adds(out, survey->has_repeats ? "seeds" : "runs with equal parameters");
     } else if (json_array_size(table->averaged) == 1 && !survey->has_repeats
@@ -70,9 +72,13 @@ static void print_runs(const struct result_table *table,
 static char *make_caption(const struct result_table *table, const struct survey *survey)
 {
     const struct result_set *set = &table->set;
-    const char *metric = result_set_criterion(set);
+    const char *metric = table_name(table, result_set_criterion(set));
     AUTO_STRBUF struct strbuf text = TEXT_INIT;
-    result_names_print(table->shown, &text);
+    for (size_t i = 0; i < json_array_size(table->shown); i++) {
+        strbuf_adds(&text, i > 0 ? ", " : "");
+        table_print_metric(table, json_string_value(json_array_get(table->shown, i)),
+                           &text);
+    }
     strbuf_adds(&text, text.len == 0 ? "no metrics" : "");
     print_runs(table, survey, &text);
     if (survey->has_confirmed && !survey->has_unconfirmed) {
@@ -90,6 +96,10 @@ static char *make_caption(const struct result_table *table, const struct survey 
         strbuf_adds(&text, "; ");
         result_names_print(table->selected, &text);
         strbuf_addf(&text, " selected by %s", metric);
+    }
+    if (json_array_size(set->merged) > 0) {
+        strbuf_adds(&text, "; then averaged over ");
+        result_names_print(set->merged, &text);
     }
     return strbuf_take(&text);
 }
@@ -282,7 +292,8 @@ static bool passes_over_better_mean(const struct result_cell *cell)
     bool found = false;
     for (size_t i = 0; cell->best != NULL && i < cell->configurations.len; i++) {
         const struct configuration *one = cell->configurations.ptr[i];
-        found |= !one->is_complete && one->loss < cell->best->loss;
+        found |= (!one->is_complete || one->lost > cell->best->lost)
+                 && one->loss < cell->best->loss;
     }
     return found;
 }

@@ -94,13 +94,15 @@ test("a matrix is listed once, and has its table and cells, also in a report", a
   await open("sweeps");
   await page.getByRole("link", { name: "paper" }).click();
   await assertGrid();
-  await page.getByRole("img", { name: /^mean .* by lr$/ }).waitFor();
+    await page.getByLabel("parameter on the x axis").selectOption("lr");
+  await page.getByRole("img", { name: /^mean .* by lr on data=4$/ }).waitFor();
   await assertAccessible();
   await page.getByRole("link", { name: "paper.4.2" }).click();
   await page.getByRole("heading", { name: "paper.4.2" }).waitFor();
   winnow("report", "paper", "-o", "paper.html");
   await page.goto(`file://${directory}/paper.html`);
   await assertGrid();
-  await page.getByRole("rowheader", { name: "paper.4.2" }).waitFor();
+  await page.getByRole("rowheader", { name: "paper.4.2" }).waitFor();  await page.getByRole("img", { name: /^mean val_loss by step on data=3$/ }).waitFor();
+
   assert.equal(await page.getByRole("alert").count(), 0);
 });

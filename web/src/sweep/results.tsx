@@ -12,6 +12,9 @@ import { GroupPlots } from "./plots/groups";
 import { compareLink, requestedObjective } from "./subject";
 import type { Subject } from "./subject";
 
+/** As many as fit a page of a paper. */
+const UNSCROLLED_ROWS = 50;
+
 const ROWS = 100;
 
 interface Table {
@@ -22,6 +25,10 @@ interface Table {
   metrics: string[];
   cells: { run_ids: string[] }[];
   header: string[];
+  /** If several columns belong to one label, these two rows replace the header. */
+  groups?: { text: string; span: number }[];
+  subheader?: string[];
+  bold_caption?: string;
   /** The number of leading columns that hold parameter values. */
   labels: number;
   rows: { text: string; best?: true; cell?: number }[][];
@@ -67,12 +74,16 @@ function useRunsLink(): (runs: string[]) => string | undefined {
 }
 
 function Layout({ table }: { table: Table }): JSX.Element {
-  const { header, labels, rows, cells } = table;
+  const { header, groups, subheader = header, labels, rows, cells } = table;
   const linkOf = useRunsLink();
   return (
-    <Scroll low label="results"><table class="rows">
-      <caption>{table.caption}</caption>
-      <thead><tr>{header.map((text, i) => <th key={i} scope="col">{text}</th>)}</tr></thead>
+    <Scroll low={table.rows.length > UNSCROLLED_ROWS} label="results"><table class="rows">
+      <caption>{table.caption}{table.bold_caption}</caption>
+      <thead>
+        {groups && <tr>{groups.map(({ text, span }, i) => (i === 0 ? <td key={i} colSpan={span} />
+          : <th key={i} scope="colgroup" colSpan={span}>{text}</th>))}</tr>}
+        <tr>{subheader.map((text, i) => <th key={i} scope="col">{text}</th>)}</tr>
+      </thead>
       <tbody>{rows.map((row, r) => (
         <tr key={r}>{row.map(({ text, best, cell = -1 }, i) => {
           const link = linkOf(cells[cell]?.run_ids ?? []);
@@ -91,7 +102,7 @@ interface Props {
   filter: string;
   /** Offered while there is no table. */
   params: string[];
-  /** Between the table and its plots. */
+  /** Below the table and its plots. */
   children?: ComponentChildren;
 }
 
@@ -136,10 +147,10 @@ export function Results({ subject, step, filter, params, children }: Props): JSX
   return (
     <>
       {card}
+      {table === undefined || (!served && table.by.length === 0) ? null
+        : <GroupPlots subject={subject} filter={filter} by={table.by}
+            {...(show === undefined ? {} : { show })} />}
       {children}
-      {!served || table === undefined ? null : <GroupPlots subject={subject} filter={filter}
-        by={subject.kind === "matrix" ? table.by : itemsOf(field("by"))}
-        {...(show === undefined ? {} : { show })} />}
     </>
   );
 }

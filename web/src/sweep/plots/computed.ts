@@ -25,10 +25,11 @@ interface Marks {
 }
 
 export interface Panel {
+  title?: string;
   x: Axis;
   y: Axis;
   marks: Marks[];
-  lines: { label?: string; trial?: number; x: number[]; y: (number | null)[];
+  lines: { label?: string; series?: number; trial?: number; x: number[]; y: (number | null)[];
            spread?: { bars: boolean; x: number[]; low: number[]; high: number[] } }[];
   bars: (Mark & { fill: "strong" | "light" | "open" | "bad" })[];
   /** A polygon has the colour of its band; -1 is blank. */
