@@ -189,7 +189,13 @@ compare_trials(struct compare *compare, const struct trial *a, const struct tria
     if (a->live != NULL && a->curve != NULL && !a->curve_old) {
         expect(compare, "curve begins", a->curve_from, b->curve_from);
     }
-    compare_curves(compare, a->curve, b->curve);
+    if (a->sweep->stopping.lacks_curves) { /* they are loaded if it continues */
+        expect(compare, "ended without curves", sweep_state_is_final(b->sweep->state),
+               true);
+    } else {
+        compare_curves(compare, a->curve, b->curve);
+    }
+
     compare_attempts(compare, a->live, b->live);
 }
 

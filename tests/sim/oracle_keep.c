@@ -28,6 +28,17 @@ static bool may_be_best(const struct o_sweep *sweep, const struct o_trial *trial
     return trial->state == TRIAL_FINISHED || best;
 }
 
+static bool is_before(const struct sweep_spec *spec,
+                      const struct o_trial *a,
+                      const struct o_trial *b)
+{
+    bool same_constraints =
+        results_missed(spec, a->results) == results_missed(spec, b->results);
+    return same_constraints && a->failed_runs != b->failed_runs
+               ? a->failed_runs < b->failed_runs
+               : results_before(spec, a->results, b->results);
+}
+
 /* A trial that has its files must not be behind so many others. */
 static size_t count_better(const struct o_sweep *sweep, const struct o_trial *trial)
 {
@@ -43,7 +54,7 @@ static size_t count_better(const struct o_sweep *sweep, const struct o_trial *tr
                           ? spec->artifacts[0].keep_len
                           : 0;
         } else {
-            better += results_before(spec, other->results, trial->results);
+            better += is_before(spec, other, trial);
         }
     }
     return better;
@@ -60,12 +71,10 @@ void oracle_patient(struct sim *sim, const struct o_sweep *sweep)
     }
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
-        bool better =
-            may_be_best(sweep, trial)
-            && (best == NULL
-                || results_before(sweep->spec, trial->results, best->results)
-                || (!results_before(sweep->spec, best->results, trial->results)
-                    && trial->ended_at < best->ended_at));
+        bool better = may_be_best(sweep, trial)
+                      && (best == NULL || is_before(sweep->spec, trial, best)
+                          || (!is_before(sweep->spec, best, trial)
+                              && trial->ended_at < best->ended_at));
         best = better ? trial : best;
     }
     for (size_t i = 0; best != NULL && i < sweep->trials.len; i++) {

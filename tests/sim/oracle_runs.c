@@ -113,6 +113,12 @@ void oracle_runs_over(struct sim *sim, const struct record *record)
                   "runs: %u/%u is worth %g, its %zu runs %g", record->key.sweep,
                   record->key.trial, trial->results[i], len, value);
     }
+    trial->failed_runs = 0;
+    for (uint32_t i = 2; i <= RUNS_MAX; i++) {
+        const struct o_trial *run = map_u64_get(&oracle_sweep(sim, record->key)->runs,
+                                                run_number(record->key.trial, i));
+        trial->failed_runs += run != NULL && run->state == TRIAL_FAILED;
+    }
     trial->ended_at = sim->oracle->records;
 }
 
