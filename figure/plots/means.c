@@ -56,8 +56,9 @@ static const char *label_of(const struct drawing *d, const char *name)
                                    : NULL;
         for (size_t k = 0; k < json_array_size(points) && (k == 0 || !d->by_step);
              k++) {
-            fewest = min_i64(fewest, json_int(json_array_get(points, k), "runs"));
-            most = max_i64(most, json_int(json_array_get(points, k), "runs"));
+            int64_t runs = json_int(json_array_get(points, k), "runs");
+            fewest = runs > 0 ? min_i64(fewest, runs) : fewest;
+            most = max_i64(most, runs);
         }
     }
     return figure_text(d->figure, "%s (n=%s%lld)", name,
@@ -153,6 +154,16 @@ static struct figure_panel *panel_of(const struct drawing *d, const json_t *seri
     return panel;
 }
 
+static bool has_runs(const json_t *series)
+{
+    const json_t *points = json_object_get(series, "points");
+    bool found = false;
+    for (size_t i = 0; i < json_array_size(points) && !found; i++) {
+        found = json_int(json_array_get(points, i), "runs") > 0;
+    }
+    return found;
+}
+
 static void add_notes(const struct drawing *d, size_t drawn)
 {
     struct figure *figure = d->figure;
@@ -198,13 +209,21 @@ void means_figure(struct figure *figure,
         d.x.scale.items = items;
     }
     size_t drawn = 0;
-    (void)panel_of(&d, json_array_get(series, 0)); /* also without any */
     for (size_t i = 0; i < json_array_size(series); i++) {
+        if (!has_runs(json_array_get(series, i))) {
+            d.has_gaps = true;
+            drawn++;
+            continue;
+        }
+
         struct figure_panel *panel = panel_of(&d, json_array_get(series, i));
         if (panel != NULL && panel->lines.len < LINES_MAX) {
             add_series(&d, panel, json_array_get(series, i));
             drawn++;
         }
+    }
+    if (figure->panels.len == 0) {
+        (void)panel_of(&d, NULL);
     }
     for (size_t i = 0; i < figure->panels.len; i++) {
         fit_axes(&d, figure->panels.ptr[i]);

@@ -104,6 +104,8 @@ struct objective result_objective(const struct result_set *set,
                                    .read = set->read };
     }
     struct objective own = *run->objective;
+    IGNORE_ERR(objective_read_parse(text_or(set->given_read, ""), &own.read),
+               "without one, its own applies");
     own.read = objective_reads(&own);
     *key_out = search_name(&set->reader->db, own.metric);
     return own;
@@ -122,7 +124,7 @@ static bool is_as_in_file(const struct result_set *set,
 {
     const struct objective *objective = &sweep->objective;
     if (set->uses_own_objectives) {
-        return objective->metric != NULL;
+        return objective->metric != NULL && set->given_read == NULL;
     }
     return objective->metric != NULL
            && strcmp(objective->metric, text_or(set->choice.metric, "")) == 0
@@ -194,7 +196,8 @@ static void read_trials(const struct result_set *set)
             has_first |= is_first;
             judge_repeat(run, is_first, counted > sweep->usual_runs);
         }
-        if (sweep != NULL && set->uses_own_objectives && is_as_in_file(set, sweep)) {
+        if (sweep != NULL && set->uses_own_objectives
+            && sweep->objective.metric != NULL) {
             run->objective = &sweep->objective;
             run->has_opposite_goal = sweep->objective.goal != set->choice.goal;
         }
@@ -250,11 +253,10 @@ static void read_logged(const struct result_set *set)
 
 /* ---- matrices ---- */
 
-/* Returns whether all keys are compared. By default datasets come last, as columns. */
-static bool compare_keys(struct result_set *set)
+/* By default datasets come last, as columns. */
+static void compare_keys(struct result_set *set)
 {
     bool by_default = json_array_size(set->by) == 0;
-    bool all = true;
     AUTO_JSON json_t *datasets = json_array();
     for (size_t i = 0; i < json_array_size(set->keys); i++) {
         json_t *key = json_array_get(set->keys, i);
@@ -271,22 +273,42 @@ static bool compare_keys(struct result_set *set)
             json_push(param_names_dataset(param->name) ? datasets : set->by,
                       json_incref(key));
         }
-        all &= param->is_compared;
     }
     IGNORE_ERR(json_array_extend(set->by, datasets), "both are arrays");
-    return all;
+}
+
+/* Among all cells, or among those that compete for one entry of the table. */
+static bool objectives_differ(const struct result_set *set, bool among_rivals)
+{
+    CLEANUP(map_str_fini) struct map_str seen = { 0 };
+    for (size_t i = 0; i < set->sweeps.len; i++) {
+        struct objective *own = &set->sweeps.ptr[i].objective;
+        const value_list *labels = &set->sweeps.ptr[i].run->values;
+        AUTO_STRBUF struct strbuf entry = STRBUF_INIT(SIZE_MAX / 2);
+        for (size_t k = 0; k < labels->len && among_rivals; k++) {
+            strbuf_addf(&entry, "%s\n",
+                        labels->ptr[k]->param->is_compared ? labels->ptr[k]->text : "");
+        }
+        const struct objective *other =
+            own->metric != NULL ? map_str_set(&seen, str_from(strbuf_cstr(&entry)), own)
+                                : NULL;
+        if (other != NULL
+            && (strcmp(own->metric, other->metric) != 0 || own->goal != other->goal
+                || (set->given_read == NULL
+                    && objective_reads(own) != objective_reads(other)))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void apply_matrix(struct result_set *set, const struct result_request *request)
 {
-    bool is_requested =
-        request->metric != NULL || request->goal != NULL || request->read != NULL;
-    for (size_t i = 0; i < set->sweeps.len && !is_requested; i++) {
-        const struct result_sweep *cell = &set->sweeps.ptr[i];
-        set->objectives_differ |=
-            cell->objective.metric != NULL && !is_as_in_file(set, cell);
-    }
-    set->uses_own_objectives = compare_keys(set) && set->objectives_differ;
+    compare_keys(set);
+    set->given_read = request->read;
+    set->objectives_differ = request->metric == NULL && request->goal == NULL
+                             && objectives_differ(set, false);
+    set->uses_own_objectives = set->objectives_differ && !objectives_differ(set, true);
     size_t merged = json_array_size(set->merged);
     set->results.has_over &= merged == 0 || merged < json_array_size(request->over);
 }

@@ -38,6 +38,7 @@ struct result_set {
     struct objective_choice choice;
     enum objective_read read; /* never READ_BEST */
     int64_t key;              /* of the chosen metric */
+    const char *given_read;   /* the request's; it replaces those of the cells */
     bool has_objective;       /* that is no guess */
     bool objectives_differ; /* among the cells of the matrix, and none was requested */
     bool uses_own_objectives; /* … and no cell is a rival of another */

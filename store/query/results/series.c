@@ -22,7 +22,7 @@ struct reading {
     size_t points_max;
     json_t *series;
     json_t *colors; /* indexes by the labels of lines */
-    bool is_cut, is_interpolated, has_repeated_steps;
+    bool is_cut, is_interpolated, has_repeated_steps, has_diverged;
 };
 
 static const char *metric_of(const struct reading *r, const struct table_cell *cell)
@@ -199,8 +199,12 @@ static void read_mean_curve(struct reading *r, const struct table_cell *cell)
     for (size_t i = 0; i < cell->runs.len; i++) {
         run_curve curve = run_curve_read(db, cell->runs.ptr[i], key);
         keep_ascending(r, &curve);
-        if (curve.len > 0) {
+        if (curve.len > 0
+            && (cell->runs.len == 1 || isfinite(curve.ptr[curve.len - 1].value))) {
             vec_push(&curves, curve);
+        } else {
+            r->has_diverged |= curve.len > 0;
+            vec_fini(&curve);
         }
     }
     if (curves.len > 0) {
@@ -233,6 +237,7 @@ static void read_curves(struct reading *r, json_t *out)
     note_if(
         r, r->is_cut,
         "runs differ in length: a line covers only the steps that all its runs span");
+    note_if(r, r->has_diverged, "curves that end in NaN or infinity are left out");
     note_if(r, r->is_interpolated,
             "runs report at different steps, and are interpolated linearly");
     note_if(r, r->has_repeated_steps,

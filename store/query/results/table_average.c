@@ -103,6 +103,11 @@ static void put_mean(const struct result_table *table,
     {
         statistics_add(&stats, json_number_value(value));
     }
+    if (stats.count == 0 && runs > 1
+        && (metric == NULL || result_names_have(table->common, metric))
+        && !isnan(table_spread(table, 0, 1))) {
+        note_once(table, "an average of cells with different seeds has no spread");
+    }
     json_put(out->by_seed, text_or(metric, OWN_AVERAGE), averages);
     put_metric(out, metric, mean,
                stats.count > 1 ? statistics_deviation(&stats) : json_null(), runs);
@@ -139,7 +144,7 @@ static void put_means(const struct result_table *table,
             is_mixed |= result_names_have(table->common, metric);
         }
     }
-    if (is_mixed) {
+    if (is_mixed && strstr(json_text(table->options, "average"), "rank") == NULL) {
         note_once(table,
                   "metrics with different goals have no average; use --average rank");
     }
@@ -222,6 +227,17 @@ static bool key_stays(const struct result_table *table, size_t key)
     return !key_is_merged(table, key);
 }
 
+static const char *shared_metric(const cell_group *parts)
+{
+    const char *metric = text_or(parts->ptr[0]->own_metric, OWN_AVERAGE);
+    for (size_t i = 1; i < parts->len; i++) {
+        if (strcmp(text_or(parts->ptr[i]->own_metric, ""), metric) != 0) {
+            return OWN_AVERAGE;
+        }
+    }
+    return metric;
+}
+
 void table_merge_cells(struct result_table *table)
 {
     if (json_array_size(table->set.merged) == 0) {
@@ -237,6 +253,8 @@ void table_merge_cells(struct result_table *table)
         struct table_cell cell =
             average_cells(table, &rows.all.ptr[i], datasets.all.len);
         cell.labels.len = table->by.len;
+        cell.own_metric = shared_metric(&rows.all.ptr[i]);
+
         vec_push(&table->cells, cell);
         if (json_object_size(json_object_get(cell.json, "metrics")) == 0) {
             note_once(table, "a row with an empty cell has no average");
@@ -318,6 +336,11 @@ void table_add_averages(struct result_table *table)
             if (parts->len == datasets.all.len) {
                 put_ranks(table, parts, &rivals, &cell);
             }
+            if (json_object_size(json_object_get(cell.json, "metrics")) == 0) {
+                note_once(table, "each dataset ranks the methods that have a result on "
+                                 "it; a mean rank needs all datasets and a known goal");
+            }
+
             vec_push(&added, cell);
         }
     }

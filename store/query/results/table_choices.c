@@ -50,9 +50,12 @@ json_t *table_options_merge(struct store_reader *reader,
         stored = stored_options(reader, ref);
     }
     json_t *options = json_object();
-    /* One of these two could contradict the file's other one. */
+    const char *x_axis = json_str(args->object, "parameter");
+    /* Each of these could contradict the file's `by` or `over`. */
     bool has_own_keys =
-        json_str(args->object, "by") != NULL || json_str(args->object, "over") != NULL;
+        json_str(args->object, "by") != NULL || json_str(args->object, "over") != NULL
+        || (x_axis != NULL
+            && str_list_has(str_from(json_text(stored, "over")), ',', x_axis));
     for (const char *const *name = table_option_names; *name != NULL; name++) {
         const char *given = NULL;
         json_read_opt_str(args, *name, &given);
@@ -66,6 +69,10 @@ json_t *table_options_merge(struct store_reader *reader,
                     table_option_fault(*name, value));
         }
     }
+    json_t *names = table_option_pairs(json_object_get(stored, "names"));
+    AUTO_JSON json_t *given = table_option_pairs(json_object_get(options, "names"));
+    json_object_update(names, given);
+    json_put(options, "names", names);
     return options;
 }
 
@@ -174,16 +181,19 @@ static char *name_without_phase(const char *name)
     return mem_strdup(strbuf_cstr(&rest));
 }
 
-static const char *test_counterpart(const char *metric, json_t *metrics)
+/* One of `among`. The name belongs to the table, since merged cells are freed. */
+static const char *test_counterpart(const struct result_table *table,
+                                    const char *metric,
+                                    const json_t *among)
 {
     AUTO_FREE char *wanted = name_without_phase(metric);
     const char *name = NULL;
     json_t *unused = NULL;
-    json_object_foreach(metrics, name, unused)
+    json_object_foreach(table->metrics, name, unused)
     {
         AUTO_FREE char *plain = name_without_phase(name);
-        if (name_phase(str_from(name)) == DATA_PHASE_TEST
-            && strcmp(plain, wanted) == 0) {
+        if (name_phase(str_from(name)) == DATA_PHASE_TEST && strcmp(plain, wanted) == 0
+            && json_object_get(among, name) != NULL) {
             return name;
         }
     }
@@ -200,12 +210,12 @@ static const char *choose_own_metric(const struct result_table *table,
         }
     }
     if (cell->objective != NULL && cell->best != NULL) {
-        return test_counterpart(cell->objective->metric,
+        return test_counterpart(table, cell->objective->metric,
                                 json_object_get(cell->json, "metrics"));
     }
     const char *objective = table->set.choice.metric;
     return objective != NULL && !table->set.uses_own_objectives
-               ? test_counterpart(objective, table->metrics)
+               ? test_counterpart(table, objective, table->metrics)
                : NULL;
 }
 

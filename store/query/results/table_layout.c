@@ -122,7 +122,8 @@ static void print_own_metric(const struct result_table *table,
                              const struct table_cell *cell,
                              struct strbuf *out)
 {
-    if (cell->own_metric != NULL && cell->best != NULL) {
+    if (cell->runs.len > 0
+        && strcmp(text_or(cell->own_metric, OWN_AVERAGE), OWN_AVERAGE) != 0) {
         strbuf_addf(out, " (%s)", table_name(table, cell->own_metric));
     }
 }

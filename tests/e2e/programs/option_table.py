@@ -231,7 +231,16 @@ RESULTS = [
     Effect("trials g -n 1 -o csv [--page <trials_page>]", "^1,"),
     Effect("runs --order-by 'metrics.loss desc' -n 1 -o csv [--page <runs_page>]", "child11"),
     Effect("table g [--by x]", "y selected"),
-    Effect("table g [--over x]", "over x"),
+    Effect("table g [--over x]", "over x"),    Effect("table g --by x,y [--average rank]", "mean rank"),
+    Effect("table g --by x -o markdown [--bold none]", "!bold"),
+    Effect("table g [--decimals 7]", r"\.\d{7}"),
+    *[Error(f"report g [{option} nope]", "'nope', expected")
+      for option in ["--bold", "--decimals", "--names", "--spread"]],
+    Error("report g --by x [--average rank]", "needs a key"),
+    TestedIn("report [--percent]", "e2e/results/test_paper_tables.py:figures"),
+    *[TestedIn(f"{verb} [{option}]", "e2e/results/test_paper_tables.py:figures")
+      for verb in ["table", "plot"] for option in ["--names", "--percent", "--spread"]],
+
     Effect("table g --by x [--show y]", "^y, "),
     Effect("table g --by x --goal max [--metric other]", "selected by other"),
     Effect("table g --read best [--goal min]", "lowest"),

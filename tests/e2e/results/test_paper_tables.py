@@ -77,7 +77,10 @@ def lora(lab):
     average = entries(own.groupby(["method", "seed"]).mean(), "method", 1, "std")
     check(lab, ["method", "# Trainable", "CoLA (MCC)", "mnli (Acc)", "average"],
           [[name, weights, *cells[name], average[name]]
-           for name, weights in [("ft", "125M"), ("lora", "0.3M")]])
+           for name, weights in [("ft", "125M"), ("lora", "0.3M")]])    equal(lab.json("table", "m", "--read", "best"), lab.json("table", "m"))
+    by_task = lab.winnow("table", "m", "--by", "task", "--names", "mnli=MNLI").out
+    assert "CoLA (MCC)" in by_task and "MNLI (Acc)" in by_task, by_task
+
 
 
 def domainbed(lab):
@@ -167,6 +170,21 @@ def ft_transformer(lab):
           pandas.concat(columns, axis=1).reset_index().values.tolist())
 
 
+def figures(lab):
+    run(lab, {"method": "[a, b]", "shots": "[1, 2]",
+              "task": "{cola: {objective: {metric: val_mcc, goal: max}}, mnli: {}}"},
+        "{over: [shots]}", "acc mcc", seeds=(1, 2))
+    options = ["--names", "cola=CoLA", "--percent", "--spread", "sem"]
+    table = lab.winnow("table", "m", *options).out
+    assert "(%), mean ± sem" in table and "CoLA (test_mcc)" in table, table
+    for words, metric in (["curves", "m"], "val_mcc"), (["slice", "m", "shots"], "test_mcc"):
+        svg = lab.winnow("plot", *words, *options, "-o", "svg").out
+        equal([svg.count(f">{text}<") for text in ("CoLA", "mnli", f"{metric} (%)")], [1, 1, 1])
+        assert "standard error" in svg
+    lab.winnow("report", "m", *options)
+    assert "val_mcc (%)" in lab.read("report.html")
+
+
 def editing_the_section_runs_nothing(lab):
     lab.write("p/t.sh", f"echo >>{lab.path('starts')}; echo acc=0.$1\n")
     for name, values in [("one", "space: {x: {int: [1, 2]}}\nsearch: {sampler: grid}"),
@@ -191,8 +209,10 @@ def diverged_seeds(lab):
         file = lab.write("s.yaml", f"{start}name: {name}\ncommand: sh t.sh {{x}} {{seed}} 22 {{m}}"
                          f"\nmatrix: {{m: [a]}}\nspace: {space}\nsearch: {{sampler: grid}}\n")
         lab.winnow("run", file, "--http", "none", status=None)
-        for command in ("best", "table"):
-            equal(lab.json(command, name)[0]["params"]["x"], 1)
+                equal(lab.json("table", name)[0]["params"]["x"], 1)
+    equal(lab.json("best", "repeated")[0]["params"]["x"], 1)
+    assert "with x=1; below, single runs" in lab.winnow("best", "listed").err
+
     file = lab.write("s.yaml", f"{start}name: first\ncommand: sh t.sh {{x}} {{seed}} 21\n"
                      "matrix: {x: [2]}\nrepeats: {seeds: [1, 2, 3]}\n")
     lab.winnow("run", file, "--http", "none", status=None)
@@ -201,6 +221,6 @@ def diverged_seeds(lab):
 
 
 main(lora, domainbed, corl, wanda, pytorch_cifar, gcn, td3, patchtst, lightgcn, ft_transformer,
-     editing_the_section_runs_nothing, diverged_seeds)
+          figures, editing_the_section_runs_nothing, diverged_seeds)
 for directory in sys.argv[1:]:
     Path(directory, "tables.tex").write_text("\n\\bigskip\n\n".join(SAVED))
