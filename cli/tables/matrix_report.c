@@ -268,6 +268,7 @@ void matrix_report_caveats(struct look *look, const json_t *args)
     AUTO_JSON json_t *notes = json_object();
     for (size_t i = 0; i < json_array_size(cells) && i < FINDINGS_CELLS_MAX; i++) {
         add_findings(look, json_array_get(cells, i), of_cell, notes);
+        objective_say_best_mean(look, json_text(json_array_get(cells, i), "name"));
     }
     AUTO_JSON json_t *warnings = NULL;
     if (look_ask(look, "warnings", "sweep", json_text(args, "sweep"), &warnings, NULL)

@@ -231,7 +231,8 @@ RESULTS = [
     Effect("trials g -n 1 -o csv [--page <trials_page>]", "^1,"),
     Effect("runs --order-by 'metrics.loss desc' -n 1 -o csv [--page <runs_page>]", "child11"),
     Effect("table g [--by x]", "y selected"),
-    Effect("table g [--over x]", "over x"),    Effect("table g --by x,y [--average rank]", "mean rank"),
+    Effect("table g [--over x]", "over x"),
+    Effect("table g --by x,y [--average rank]", "mean rank"),
     Effect("table g --by x -o markdown [--bold none]", "!bold"),
     Effect("table g [--decimals 7]", r"\.\d{7}"),
     *[Error(f"report g [{option} nope]", "'nope', expected")

@@ -77,7 +77,8 @@ def lora(lab):
     average = entries(own.groupby(["method", "seed"]).mean(), "method", 1, "std")
     check(lab, ["method", "# Trainable", "CoLA (MCC)", "mnli (Acc)", "average"],
           [[name, weights, *cells[name], average[name]]
-           for name, weights in [("ft", "125M"), ("lora", "0.3M")]])    equal(lab.json("table", "m", "--read", "best"), lab.json("table", "m"))
+           for name, weights in [("ft", "125M"), ("lora", "0.3M")]])
+    equal(lab.json("table", "m", "--read", "best"), lab.json("table", "m"))
     by_task = lab.winnow("table", "m", "--by", "task", "--names", "mnli=MNLI").out
     assert "CoLA (MCC)" in by_task and "MNLI (Acc)" in by_task, by_task
 
@@ -209,10 +210,9 @@ def diverged_seeds(lab):
         file = lab.write("s.yaml", f"{start}name: {name}\ncommand: sh t.sh {{x}} {{seed}} 22 {{m}}"
                          f"\nmatrix: {{m: [a]}}\nspace: {space}\nsearch: {{sampler: grid}}\n")
         lab.winnow("run", file, "--http", "none", status=None)
-                equal(lab.json("table", name)[0]["params"]["x"], 1)
+        equal(lab.json("table", name)[0]["params"]["x"], 1)
     equal(lab.json("best", "repeated")[0]["params"]["x"], 1)
-    assert "with x=1; below, single runs" in lab.winnow("best", "listed").err
-
+    assert "with x=1; its best below is a single run" in lab.winnow("best", "listed").err
     file = lab.write("s.yaml", f"{start}name: first\ncommand: sh t.sh {{x}} {{seed}} 21\n"
                      "matrix: {x: [2]}\nrepeats: {seeds: [1, 2, 3]}\n")
     lab.winnow("run", file, "--http", "none", status=None)
