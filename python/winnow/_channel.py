@@ -161,6 +161,7 @@ class Owner:
         self._locals: weakref.WeakSet[Local] = weakref.WeakSet()
         self._path = path
         self._stored = bool(where)
+        self._requests: list[str] = []  # that have changed a study in memory
         self._lock = threading.RLock()
         self._ended = False
         self._clients: set[threading.Thread] = set()
@@ -189,6 +190,8 @@ class Owner:
             self._program.wait()
             self._errors.seek(0)
             raise error_from(self._errors.read())
+        if not self._stored and not ({"info", "best"} & request.keys() or "wait" in response):
+            self._requests.append(json.dumps(request) + "\n")
         return response
 
     def _listen(self) -> None:
@@ -229,7 +232,8 @@ class Owner:
         {"join": digest}, which checks that another process means the same study."""
         with self._lock:
             if "trials" in request:
-                return {"trials": list(self._ledger.ended.values())}
+                return {"trials": list(self._ledger.ended.values()),
+                        "requests": self._requests[:] if "requests" in request else []}
             if self._ended:
                 raise Suspended
             if "join" in request:

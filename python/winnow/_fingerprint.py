@@ -136,7 +136,10 @@ class Fingerprint:
             if isinstance(value, dict) and len(value) <= PARTS_MAX:
                 parts = {f"{name}[{key}]": one for key, one in value.items() if type(key) is str}
             elif hasattr(type(value), "get_params"):
-                parts = {f"{name}.{key}": one for key, one in value.get_params(deep=False).items()}
+                parts = {f"{name}.{key}": one for key, one in value.get_params().items()}
+            kind = value if isinstance(value, type) else type(value)
+            if hasattr(kind, "fit") or hasattr(kind, "forward"):
+                parts[f"type({name})"] = kind.__qualname__  # Training changes the rest.
         self.values[name] = self._digester.digest(value)[:HASH_CHARS]
         if depth < PART_DEPTH_MAX and len(self.values) < PARTS_MAX * 10:
             self._parts[name] = list(parts)

@@ -73,20 +73,21 @@ class FunctionCheck:
                 for tag in self._stored(FUNCTION_TAG, VERSIONS_MAX)]
 
     def before(self, strict: bool) -> str | None:
-        """With `strict`, another function is an error. An edited one never is."""
+        """With `strict`, it is an error if no result comes from this version of the function."""
         other, changes = next((one for one in self._versions if one != (None, [])), (None, []))
         name = self.fingerprint.name
         another = "create another Study" if self._study._home is None else ANOTHER_STUDY
         remedy = f"{another}. If the results are comparable, pass check_function=False"
         self._warned = other is not None or bool(changes)
-        if other is not None:
-            message = f"{self._where} has results of the function '{other}', not '{name}': {remedy}"
-            if strict and all(version[0] is not None for version in self._versions):
-                raise WinnowError(message)
-            return message
-        return (f"{self._where} has results of an earlier version of '{name}', which still count "
-                f"(changed: {', '.join(changes[:CHANGES_SHOWN_MAX])}): {remedy}"
-                if changes else None)
+        if not self._warned:
+            return None
+        source = (f"the function '{other}', not '{name}'" if other is not None else
+                  f"an earlier version of '{name}' "
+                  f"(changed: {', '.join(changes[:CHANGES_SHOWN_MAX])})")
+        message = f"{self._where} has results of {source}: {remedy}"
+        if strict and (None, []) not in self._versions:
+            raise WinnowError(message)
+        return message
 
     def after(self, called: bool) -> str | None:
         if not called:

@@ -47,7 +47,6 @@ class Options:
     progress: bool | None = None
     collect_garbage: bool = False
     check_function: bool = True
-    resumes: bool = False  # minimize and maximize resume without being asked to
 
 
 class _Run:
@@ -188,8 +187,9 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
         raise ValueError("jobs must be at least 1, or -1 for one per CPU")
     options.check_function = options.check_function and guarded(knows_bytecode, default=False)
     check = FunctionCheck(study, function)
-    if options.check_function and (message := check.before(strict=options.resumes)):
+    if options.check_function and (message := check.before(strict=not study._was_optimized)):
         warn(message)
+    study._was_optimized = True
     catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
     task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words))
     study._stopped = False
@@ -217,7 +217,6 @@ def _search(function: Objective, space: Space | None, trials: int | None, option
     if isinstance(budget, Mapping):
         budget = dict(budget) if trials is None else {**budget, "trials": trials}
         options.budget = budget.get("trials")
-    options.resumes = True
     with Study(space, **{**arguments, "budget": budget}) as study:
         try:
             optimize(study, function, options)
@@ -242,8 +241,10 @@ def minimize(function: Objective, space: Space | None = None, trials: int | None
 
     Other keyword arguments are passed to Study. With home="lab", results are stored, and calling
     again resumes until there are `trials` in total; `check_function` verifies that the function is
-    the same. Sections of a sweep file are accepted too, such as
-    search={"sampler": "tpe", "seed": 7} or stop={"pruner": "asha"}.
+    the same. seed=7 makes the search repeatable. Sections of a sweep file are accepted too, such
+    as search={"sampler": "tpe"} or stop={"pruner": "asha"}.
+
+    The result's `study` has all trials, trials_dataframe(), importance() and plot().
     """
     return _search(function, space, trials,
                    Options(timeout=timeout, jobs=jobs, processes=processes, catch=catch,

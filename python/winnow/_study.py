@@ -14,6 +14,7 @@ import weakref
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from winnow import _analysis
 from winnow._channel import Local, Remote, Suspended, open_channel, opening, socket_path
 from winnow._choices import resolve
 from winnow._definition import ANOTHER_STUDY, Goal, from_file, from_space, json_value
@@ -60,7 +61,10 @@ class Study:
     def __init__(self, study: str | os.PathLike[str] | Space | None = None, *,
                  home: str | os.PathLike[str] | None = None, name: str = "study",
                  goal: Goal = "min", new: bool = False, connect: str | None = None,
-                 key: str | os.PathLike[str] | None = None, **sections: Any) -> None:
+                 key: str | os.PathLike[str] | None = None, seed: int | None = None,
+                 **sections: Any) -> None:
+        if seed is not None:
+            sections["search"] = {**sections.get("search", {}), "seed": seed}
         if home is not None and connect is not None:
             raise TypeError("pass either home or connect")
         if key is not None and connect is None:
@@ -82,8 +86,7 @@ class Study:
             self._space = SearchSpace(study or {}, sections.get("forbid", ()))
             self._definition = from_space(self._space, name, goal, sections, self._home is not None)
         if self._home is None and self._definition.derives_values:  # only a store lists those
-            self._home = tempfile.mkdtemp(prefix="winnow-study-")
-            weakref.finalize(self, _remove_home, self._home, os.getpid())
+            self._home = self._temporary_home()
         if connect is None:
             self._where = home_options(self._home)
             place = self._home and os.path.realpath(self._home)
@@ -94,6 +97,8 @@ class Study:
             place += f" {self._definition.name or self._definition.path}"
         self._path = socket_path(place)
         self._stopped = False
+        self._was_optimized = False
+        self._copy: tuple[int, list[str]] = -1, []  # see _analysis.py
         self._closed: str | None = None  # the reason
         self._warned: set[str] = set()
         # By trial number: objects that the store cannot hold, and rows that were read from it.
@@ -108,6 +113,11 @@ class Study:
             raise
 
     # ---- opening and closing ----
+
+    def _temporary_home(self) -> str:
+        home = tempfile.mkdtemp(prefix="winnow-study-")
+        weakref.finalize(self, _remove_home, home, os.getpid())
+        return home
 
     def _open(self, new: bool) -> None:
         changed: list[str] = []
@@ -354,7 +364,7 @@ class Study:
                  show_progress_bar: bool | None = None, *, gc_after_trial: bool = False,
                  check_function: bool = True) -> None:
         """Calls func(trial) until `n_trials` have ended, `timeout` seconds have passed, or the
-        study's budget is exhausted. Warns if the stored results come from another function."""
+        study's budget is exhausted. Refuses to resume the results of another function."""
         from winnow._optimize import Options, optimize
         optimize(self, func, Options(
             n_trials=n_trials, timeout=timeout, jobs=n_jobs, catch=catch, callbacks=callbacks or (),
@@ -399,7 +409,7 @@ class Study:
         results = {} if value is None else {self._info["objectives"][0]: value}
         results.update((name, float(one)) for name, one in (row.get("values") or {}).items())
         trial = Trial(None, row["number"], params, value, row["state"], results)
-        trial._study_id = self._info["id"]
+        trial._study_id, trial._listed_by = self._info["id"], self
         trial.user_attrs = {**read_attrs(row["tags"]), **attrs}
         return trial
 
@@ -412,6 +422,19 @@ class Study:
             tags = {one["run_id"]: one.get("tags", {}) for one in self._stored_runs()}
             rows = [{**row, "tags": tags.get(row["run_id"], {})} for row in rows]
         return [self._ended_trial(row) for row in rows]
+
+    def trials_dataframe(self) -> Any:
+        """A pandas DataFrame with the columns number, state, value and params.NAME."""
+        return _analysis.dataframe(self)
+
+    def importance(self, metric: str | None = None) -> dict[str, float | None]:
+        """As `winnow importance`, the most important first. None: no effect was detected."""
+        return _analysis.importance(self, metric)
+
+    def plot(self, kind: str = "history", *params: str,
+             metric: str | None = None) -> _analysis.Plot:
+        """As `winnow plot`, such as plot("contour", "lr", "depth"). It shows in a notebook."""
+        return _analysis.plot(self, kind, params, metric)
 
     def _has_best(self) -> bool:
         return "error" not in self._send({"best": True})

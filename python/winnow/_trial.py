@@ -53,6 +53,8 @@ def _caller_polls() -> bool:
 class Trial(Mapping[str, Any]):
     """A trial, which maps parameter names to values: trial["lr"]. Inactive ones are absent."""
 
+    _listed_by: Study | None = None
+
     def __init__(self, study: Study | None, number: int, params: dict[str, Any],
                  value: float | None = None, state: str = "running",
                  results: Mapping[str, float] | None = None) -> None:
@@ -71,6 +73,10 @@ class Trial(Mapping[str, Any]):
         self._pruning: Pruning | None = None  # None with ask and tell
         self._stop = False
         self._stop_seen = False  # since the last report
+
+    def __getstate__(self) -> dict[str, Any]:
+        """A saved result must load without its study."""
+        return {**vars(self), "_listed_by": None}
 
     def __getitem__(self, name: str) -> Any:
         if name not in self.params and self._study is not None and self._study._info["open"]:
@@ -94,10 +100,11 @@ class Trial(Mapping[str, Any]):
 
     @property
     def study(self) -> Study:
-        """The study of a running trial."""
-        if self._study is None:
+        """The study of a running trial, or of a result such as that of minimize()."""
+        study = self._study or self._listed_by
+        if study is None:
             raise WinnowError(f"trial {self.number} has ended")
-        return self._study
+        return study
 
     @property
     def repeat(self) -> int:

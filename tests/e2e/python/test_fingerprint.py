@@ -120,14 +120,14 @@ class FingerprintTest(unittest.TestCase):
         self.assertEqual(first.splitlines()[1], "f.calls queue rng seen")
 
     def test_every_version_with_results_is_compared(self):
-        def search(number, trials):
+        def search(number, trials, **options):
             winnow.minimize(cell("def f(t): return t['x'] + K", number)["f"], UNIT, trials=trials,
-                            home=self.directory / "lab")
+                            home=self.directory / "lab", **options)
 
         search(0, 1)
-        for number, trials in ((9, 2), (0, 3)):
-            with self.assertWarnsRegex(UserWarning, "changed: its code"):
-                search(number, trials)
+        search(9, 2, check_function=False)
+        with self.assertWarnsRegex(UserWarning, "changed: its code"):
+            search(0, 3)
 
     def test_version_that_another_caller_adds_meanwhile(self):
         def other(study, trial):

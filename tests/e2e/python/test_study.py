@@ -178,7 +178,7 @@ class Homes(Case):
                 (cell(source.replace("return", "print(end=''); return")), "its code"),
                 (cell(source.replace("= 1", "= 2")), "the value of 'scale'"),
                 (functools.partial(cell(source), shift=5), "the value of 'shift'")):
-            with self.assertWarnsRegex(UserWarning, f"changed: {change}.*check_function=False"):
+            with self.assertRaisesRegex(winnow.WinnowError, f"{change}.*name=.*check_function"):
                 search(function)
         self.assertEqual(search(take_x, check_function=False).value, best.value)
         self.assertGreater(search(lambda trial: 100 + trial["x"], new=True).value, 100)
@@ -194,7 +194,7 @@ class Homes(Case):
             winnow.minimize(train, UNIT, trials=trials, home=self.home)
         for old, new, change in (("forest", "svm", "value of 'self.model'"),
                                  ("return x", "return -x", "code of 'helper'")):
-            with self.assertWarnsRegex(UserWarning, change):
+            with self.assertRaisesRegex(winnow.WinnowError, change):
                 winnow.minimize(cell(source.replace(old, new)), UNIT, trials=2, home=self.home)
 
     def test_only_the_settings_that_are_read(self):
@@ -205,8 +205,33 @@ class Homes(Case):
 
         search(1, 5)
         search(2, 5)
-        with self.assertWarnsRegex(UserWarning, "the value of 'args.data'"):
+        with self.assertRaisesRegex(winnow.WinnowError, "the value of 'args.data'"):
             search(2, 6)
+
+    def test_another_model_that_trials_fit(self):
+        source = ("class A:\n    def fit(self): self.fitted = 1\nclass B(A): pass\nmodel = A()\n"
+                  "def train(trial):\n    model.fit()\n    return trial['x']\n")
+        for trials in 1, 2:
+            winnow.minimize(cell(source), UNIT, trials=trials, home=self.home)
+        with self.assertRaisesRegex(winnow.WinnowError, "model.*name="):
+            winnow.minimize(cell(source.replace("A()", "B()")), UNIT, trials=2, home=self.home)
+
+    def test_a_result_leads_to_its_study(self):
+        def train(trial):
+            loss = trial.suggest_float("a b", 0, 1) + 0.001 * trial.suggest_int("n", 0, 9)
+            for step in range(9):
+                trial.report(loss + 1 / (1 + step), step)
+            return loss
+
+        stored, best = (winnow.minimize(train, trials=40, seed=3, stop={"pruner": "median"},
+                                        home=home) for home in (self.home, None))
+        self.assertEqual(best.study.trials, stored.study.trials)
+        self.assertEqual(best.study.importance(), stored.study.importance())
+        self.assertEqual(next(iter(best.study.importance())), "a b")
+        for words in [], ["curves"], ["slice", "a b"]:
+            self.assertEqual(best.study.plot(*words), stored.study.plot(*words))
+        self.assertTrue(best.study.plot()._repr_svg_().startswith("<svg"))
+        self.assertEqual(pickle.loads(pickle.dumps(best)), best)
 
     def test_results_of_an_unknown_function(self):
         with winnow.Study(UNIT, home=self.home, budget={"trials": 1}) as study:
