@@ -4,8 +4,8 @@
 # runtime would have to survive fork without exec and the trial's memory limit, so the
 # helper is built plain there: same code, without instrumentation.
 add_executable(winnow-trial
-  container.c idle_pool.c main.c memory.c payload.c preload.c server.c spawn.c srun.c
-  stale_copies.c subreaper.c tree.c verbs.c wire.c)
+  container.c delegate.c idle_pool.c main.c memory.c payload.c preload.c server.c spawn.c
+  srun.c stale_copies.c subreaper.c tree.c verbs.c wire.c)
 # For clone flags, pidfds, close_range, SCM_RIGHTS with CLOEXEC, affinity: all Linux.
 target_compile_definitions(winnow-trial PRIVATE _GNU_SOURCE)
 target_compile_options(winnow-trial PRIVATE -fno-pie)

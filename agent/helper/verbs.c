@@ -27,6 +27,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/helper/delegate.h"
 #include "agent/helper/protocol.h"
 #include "agent/helper/wire.h"
 #include "base/compiler.h"
@@ -597,6 +598,9 @@ int verbs_main(int argc, char **argv)
     }
     if (argc > 1 && strcmp(argv[1], "should-stop") == 0) {
         return verb_should_stop(argc - 2, argv + 2);
+    }
+    if (argc > 3 && strcmp(argv[1], "delegate") == 0) {
+        return delegate_main(argv[2], argv + 3);
     }
     return real_program(argc, argv);
 }

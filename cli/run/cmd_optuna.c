@@ -217,9 +217,10 @@ const struct verb cli_optuna = {
     .args = "[OPTIONS] [PYTHON] SCRIPT [ARG...]",
     .summary = "Run an unchanged Optuna script, with its trials on agents",
     .text = "Runs SCRIPT, in which study.optimize starts a sweep and copies the results into\n"
-               "the script's own study. Each slot runs the script up to optimize, and each trial\n"
-               "forks there and calls the objective once; `winnow logs` prints its output. If\n"
-               "the script is interrupted or killed, the same command resumes it.\n\n"
+               "the script's own study. With one slot, or if it shares state with the script,\n"
+               "the objective runs in the script's process; otherwise in forked workers, or in\n"
+               "a pool. `winnow logs` prints its output. If the script is interrupted or\n"
+               "killed, the same command resumes it.\n\n"
                "OPTIONS are those of `winnow run`, and must precede SCRIPT:\n\n"
                "  --slots N              concurrent trials (default: the number of CPUs)\n"
                "  --pool KIND            run the trials in batch jobs, such as slurm\n"

@@ -11,6 +11,7 @@
 #include "base/json_reader.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
+#include "base/sys/environ.h"
 #include "cli/term/term.h"
 
 /* A terminal is redrawn at most so often. */
@@ -31,7 +32,9 @@
 
 void progress_init(struct progress *progress, bool quiet)
 {
-    *progress = (struct progress){ .quiet = quiet, .tty = output_stderr_is_tty() };
+    bool can_redraw =
+        output_stderr_is_tty() && environ_nonempty("WINNOW_SHARES_TERMINAL") == NULL;
+    *progress = (struct progress){ .quiet = quiet, .tty = can_redraw };
 }
 
 static uint64_t done_of(const struct progress_view *view)

@@ -13,15 +13,23 @@ import sys
 import threading
 
 OMP_PAUSE_HARD = 2
+PR_SET_PDEATHSIG = 1
 _OPENMP = re.compile(r"/.*/lib(?:gomp|omp|iomp5)[-.][^/\n]*$", re.MULTILINE)
+_BLAS = re.compile(r"/.*/lib\w*(?:blas|mkl_rt)[^/\n]*$", re.MULTILINE)
+_THREAD_SETTERS = {
+    "OMP_NUM_THREADS": (_OPENMP, ["omp_set_num_threads"]),
+    "MKL_NUM_THREADS": (_BLAS, ["MKL_Set_Num_Threads"]),
+    "OPENBLAS_NUM_THREADS": (_BLAS, [f"{prefix}openblas_set_num_threads{suffix}"
+                                     for prefix in ("", "scipy_") for suffix in ("", "64_")]),
+}
 _LOKY_MODULES = ("joblib.externals.loky.reusable_executor", "loky.reusable_executor")
 
 
-def _openmp() -> list[ctypes.CDLL]:
+def _loaded(pattern: re.Pattern[str]) -> list[ctypes.CDLL]:
     """The copies that are loaded; many wheels bring their own."""
     libraries = []
     with contextlib.suppress(OSError), open("/proc/self/maps", errors="surrogateescape") as maps:
-        for path in set(_OPENMP.findall(maps.read())):
+        for path in set(pattern.findall(maps.read())):
             with contextlib.suppress(OSError):
                 libraries.append(ctypes.CDLL(path, os.RTLD_NOLOAD))
     return libraries
@@ -29,7 +37,7 @@ def _openmp() -> list[ctypes.CDLL]:
 
 def before_fork() -> None:
     """Stops OpenMP's threads, or the child would hang or crash. They restart on demand."""
-    for library in _openmp():
+    for library in _loaded(_OPENMP):
         if hasattr(library, "omp_pause_resource_all"):
             threads = library.omp_get_max_threads()
             library.omp_pause_resource_all(OMP_PAUSE_HARD)
@@ -53,12 +61,34 @@ def detach_tqdm() -> None:
 
 def after_fork() -> None:
     """Keeps the child from using pools whose threads exist only in the parent."""
-    for library in _openmp():
+    for library in _loaded(_OPENMP):
         if not hasattr(library, "omp_pause_resource_all"):  # before OpenMP 5
             library.omp_set_num_threads(1)
     for name in _LOKY_MODULES:
         if name in sys.modules:
             vars(sys.modules[name])["_executor"] = None
+
+
+def limit_threads(variables: dict[str, str]) -> None:
+    """Applies those that the user has not set, also to libraries that have read them already."""
+    for name in variables.keys() - os.environ.keys():
+        os.environ[name] = variables[name]
+        pattern, setters = _THREAD_SETTERS.get(name, (None, []))
+        for library in _loaded(pattern) if pattern else ():
+            for setter in setters:
+                if hasattr(library, setter):
+                    library[setter](int(variables[name]))
+        if pattern is _OPENMP and "torch" in sys.modules:
+            sys.modules["torch"].set_num_threads(int(variables[name]))
+
+
+def uses_gpu() -> bool:
+    return any(os.path.realpath(link).startswith(("/dev/nvidia", "/dev/kfd"))
+               for link in glob.glob("/proc/self/fd/*"))
+
+
+def die_with_parent() -> None:
+    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
 def before_exit() -> None:

@@ -2,6 +2,7 @@
 """Functions for programs that winnow runs as trials."""
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import socket
@@ -16,6 +17,7 @@ from winnow._names import escape_name
 from winnow._program import WinnowError, error_from, program
 from winnow._ranges import float_range, int_range
 
+REPLY_BYTES_MAX = 65536
 _UNSET: Any = object()
 
 
@@ -29,19 +31,22 @@ def params() -> dict[str, Any]:
         return found
 
 
-def _send_metric(name: str, value: str, step: int | None) -> bool:
-    """Saves starting `winnow log` for each point (see agent/helper/protocol.h). After False,
-    that command must try, and explains what is wrong."""
-    fields = ["log", "metric", os.environ.get("WINNOW_RUN_ID", ""),
-              os.environ.get("WINNOW_ATTEMPT", ""), name, value, "" if step is None else str(step)]
+def ask_agent(environment: Mapping[str, str], verb: str, kind: str = "", name: str = "",
+              value: str = "", step: str = "") -> str:
+    """Saves starting a command such as `winnow log` (see agent/helper/protocol.h)."""
+    fields = [verb, kind, environment.get("WINNOW_RUN_ID", ""),
+              environment.get("WINNOW_ATTEMPT", ""), name, value, step]
     try:
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as agent:
             agent.settimeout(None)
-            agent.connect(os.environ["WINNOW_SOCKET"])
+            agent.connect(environment["WINNOW_SOCKET"])
             agent.send("\0".join(fields).encode())
-            return agent.recv(16) == b"ok"
-    except OSError:
-        return False
+            reply = agent.recv(REPLY_BYTES_MAX).decode(errors="replace")
+    except OSError as error:
+        raise WinnowError(f"cannot reach the agent: {error.strerror}") from None
+    if not reply or reply.startswith("error: "):
+        raise WinnowError(reply.removeprefix("error: ") or "the agent did not respond")
+    return reply
 
 
 def report(step: int | None = None, **metrics: float) -> None:
@@ -51,7 +56,9 @@ def report(step: int | None = None, **metrics: float) -> None:
         if "WINNOW_SOCKET" not in os.environ:
             print(f"{name}={number!r}" + ("" if step is None else f" step={step}"), flush=True)
             continue
-        if _send_metric(name, repr(number), step):
+        with contextlib.suppress(WinnowError):  # The command explains what is wrong.
+            ask_agent(os.environ, "log", "metric", name, repr(number),
+                      "" if step is None else str(step))
             continue
         words = ["log", "metric", name, repr(number)]
         words += [] if step is None else ["--step", str(step)]

@@ -154,7 +154,7 @@ class SweepDriver:
         self._first_open = 0
         self._signals_sent = 0
         self._signalled_at = 0.0
-        self._interrupted = False
+        self.interrupted = False
         self._handles_interrupts = False
 
     def __enter__(self) -> SweepDriver:
@@ -215,8 +215,20 @@ class SweepDriver:
                 self._child.wait(min(2 * query_s, IDLE_POLL_S))
             behind = self._ended_count < reported
             self._read_reports(COMMIT_POLL_S if behind else IDLE_POLL_S)
-        if self._interrupted:
+        if self.interrupted:
             raise KeyboardInterrupt
+
+    def wait_for(self, descriptor: int) -> bool:
+        """Waits until it is readable. False once the child has exited."""
+        poller = select.poll()
+        for one in descriptor, self._pipe:
+            poller.register(one, select.POLLIN)
+        while self._child.poll() is None:
+            ready = dict(poller.poll(IDLE_POLL_S * 1000))
+            self._read_reports(0)
+            if descriptor in ready:
+                return True
+        return False
 
     def drain(self) -> None:
         """Starts no more trials. The child exits when the running ones have ended."""
@@ -239,7 +251,7 @@ class SweepDriver:
 
     def _forward_interrupts(self) -> None:
         def forward(*_: object) -> None:
-            self._interrupted = True
+            self.interrupted = True
             self._interrupt()
 
         if (threading.current_thread() is threading.main_thread()
@@ -253,7 +265,7 @@ class SweepDriver:
         self._read_reports(0)
         if self.id:
             return
-        if self._interrupted:
+        if self.interrupted:
             raise KeyboardInterrupt
         raise WinnowError("`winnow run` did not start the sweep "
                           f"(exit status {self._child.returncode}); see its message above")

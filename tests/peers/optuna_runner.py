@@ -12,6 +12,7 @@ sys.path.append(repo("tests", "lib"))
 import slurm_site  # noqa: E402
 
 PYTHON = os.environ.get("OPTUNA_PYTHON", sys.executable)
+OWN_PROCESSES = ("--set", "run.preload=true")
 HEAD = """\
 import json, math, os, random, sys, time, warnings
 import numpy as np
@@ -366,8 +367,8 @@ def warnings(lab):
             return len(trial.study.trials)
         sampler = optuna.samplers.TPESampler(gamma=lambda n: 1, n_startup_trials=3)
         optuna.create_study(sampler=sampler).optimize(objective, n_trials=1)
-    """)
-    for text in ("value of 'noise' differs", "objective changes 'results'", "reads 'study.trials'",
+    """, *OWN_PROCESSES)
+    for text in ("value of 'noise' differs", "objective changes 'results'",
                  "no equivalent of 'gamma'"):
         assert text in result.err, (text, str(result))
     assert '"startup_trials": 3' in lab.json("show", "last")["text"]
@@ -414,7 +415,7 @@ def callbacks_in_sequence(lab):
         study = optuna.create_study()
         study.optimize(objective, callbacks=[callback])
         assert [trial.value for trial in study.trials] == [0, 7]
-    """, slots=1)
+    """, *OWN_PROCESSES, slots=1)
     equal(lab.lines("order"), ["trial", "callback"] * 2)
     for text in "callback changed 'scale'", "replaced 'study.sampler'", "study.stop was called":
         assert text in result.err, (text, str(result))
@@ -487,7 +488,7 @@ def refusals(lab):
     result = run(lab, """
         open("once", "x")
         optuna.create_study().optimize(lambda trial: 0, n_trials=9, catch=Exception)
-    """, status=1)
+    """, *OWN_PROCESSES, status=1)
     assert "FileExistsError" in result.err and "must be repeatable" in result.err, result
 
 

@@ -21,8 +21,8 @@ from .request import Request
 
 # They have no position that trials would share.
 SHARED_DEVICES = {"/dev/null", "/dev/random", "/dev/urandom"}
-# jemalloc starts its thread again after a fork.
-HARMLESS_THREADS = {"jemalloc_bg_thd"}
+# jemalloc starts its thread again after a fork. The other is in optuna_runner/lock.py.
+HARMLESS_THREADS = {"jemalloc_bg_thd", "winnow-lock"}
 # These work as intended with the first trial's directory, or are corrected after the fork.
 DIRECTORY_HOLDERS = {"multiprocessing.process", "rich"}
 
@@ -54,7 +54,8 @@ def other_threads() -> set[str]:
 
 def threads_survive_fork() -> bool:
     """Libraries that are prepared for a fork, such as OpenBLAS, stop their threads first."""
-    if threading.active_count() == 1 and other_threads():
+    of_python = [one for one in threading.enumerate() if one.name not in HARMLESS_THREADS]
+    if len(of_python) == 1 and other_threads():
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
             if (pid := os.fork()) == 0:

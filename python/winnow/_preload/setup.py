@@ -5,19 +5,17 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
-import fcntl
 import functools
 import gc
 import os
-import re
 import sys
 import tempfile
 from collections.abc import Iterator
 from typing import Any
 
 from . import state
+from .forking import ForkCheck
 from .generators import Generators
-from .imports import has_children, open_files, threads_survive_fork
 from .observer import Observer, Step
 from .plan import Plan
 from .recorder import Recorder
@@ -33,8 +31,7 @@ class Setup:
         self.step = Step("__main__")
         self.generators = Generators()
         self.output: list[tuple[int, bytes]] = []
-        self.inherited = open_files()
-        self.positions: dict[tuple[str, str], int] = {}  # of the files that are open for reading
+        self.fork_check = ForkCheck()
         self.recorder = Recorder(plan, request)
         self.recorder.install()
 
@@ -69,21 +66,6 @@ class Setup:
         yield
         self.step.reads = reads
 
-    def why_not_forkable(self) -> str:
-        for number, path in sorted(open_files() - self.inherited):
-            descriptor = int(number)
-            mode = fcntl.fcntl(descriptor, fcntl.F_GETFL) & (os.O_ACCMODE | os.O_APPEND)
-            if not os.path.isfile(path) or mode not in (os.O_RDONLY, os.O_WRONLY | os.O_APPEND):
-                return f"keeps '{path}' open"
-            if mode == os.O_RDONLY:
-                self.positions[number, path] = os.lseek(descriptor, 0, os.SEEK_CUR)
-        if has_children():
-            return "starts a process"
-        with open("/proc/self/maps", "rb") as maps:
-            if re.search(rb"^\S+ rw.s ", maps.read(), re.MULTILINE):
-                return "uses shared memory"
-        return "starts a thread" if threads_survive_fork() else ""
-
     def difference(self, request: Request) -> str:
         """Why it might have gone another way in that trial."""
         if (request.directory, request.path) != (self.request.directory, self.request.path):
@@ -116,11 +98,6 @@ class Setup:
     def enter(self, request: Request) -> None:
         """Gives a forked trial its own random numbers, file positions and copy of the output."""
         self.generators.reseed()
-        for file in open_files() & self.positions.keys():  # Matplotlib closes its fonts at a fork
-            descriptor, position = int(file[0]), self.positions[file]
-            own = os.open(f"/proc/self/fd/{descriptor}", os.O_RDONLY)
-            os.lseek(own, position, os.SEEK_SET)
-            os.dup2(own, descriptor, os.get_inheritable(descriptor))
-            os.close(own)
+        self.fork_check.reopen_files()
         for descriptor, data in self.output if request is not self.request else ():
             os.write(descriptor, data)

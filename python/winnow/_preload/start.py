@@ -47,7 +47,7 @@ def fork_waiting_process(request: Request, plan: Plan) -> Request | None:
 def fork_after_setup() -> dict[str, str]:
     """Returns a trial's variables in its process. If a fork is unsafe, that is the launcher."""
     assert setup is not None
-    if reason := setup.why_not_forkable():
+    if reason := setup.fork_check.obstacle():
         setup.give_up(reason)
         announce(f"new interpreter: {setup.plan.repeats_setup}")
         return setup.request.variables

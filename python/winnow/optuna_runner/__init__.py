@@ -2,9 +2,10 @@
 """`winnow optuna`: runs an unchanged Optuna script with its trials on agents.
 
 The script runs once as the *driver*, in which `Study.optimize` starts a sweep and copies the
-trials that end into the study. Each *trial* runs the script again without its storages, calls
-the objective once, and exits. With `run.preload`, the trials of a slot share one such run, and
-are forked at `optimize`. Optuna is imported only when the script imports it.
+trials that end into the study. A local trial's process only delegates to the driver or to a
+*worker* that was forked from it. Other trials *replay* the script without its storages, call the
+objective once, and exit. With `run.preload`, the trials of a slot share one replay, and are forked
+at `optimize`. Optuna is imported only when the script imports it.
 
 | Module | Job |
 | --- | --- |
@@ -12,5 +13,7 @@ are forked at `optimize`. Optuna is imported only when the script imports it.
 | script_files | Sharing the files that the script writes between the driver and its trials |
 | state, codec | What the driver stores, and what it exchanges with trials |
 | driver, optimize, sweep_file, study_writer | The driver |
-| replay, storages, objective, agent | A trial |
+| local, sharing, server, workers, supervisor | Delegated trials |
+| objective, storages, agent | Any trial |
+| separate, history, replay | Trials outside the driver |
 """

@@ -3,28 +3,16 @@
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import json
 import os
-import shutil
-import subprocess
 import sys
 from typing import Any, NoReturn
 
-from winnow._program import error_from
+from winnow._inside import ask_agent
 from winnow.optuna_runner import codec
 
-# The agent's small helper is first in PATH until the script changes that. It starts several
-# times faster than the program.
-_HELPER = shutil.which("winnow") or "winnow"
 ENVIRONMENT = dict(os.environ)
-
-
-def _call(*words: str, accepted: tuple[int, ...] = (0,)) -> subprocess.CompletedProcess[str]:
-    done = subprocess.run([_HELPER, *words], stdin=subprocess.DEVNULL, capture_output=True,
-                          encoding="utf-8", env=ENVIRONMENT, check=False)
-    if done.returncode not in accepted:
-        raise error_from(done.stderr)
-    return done
 
 
 def proposed_values() -> dict[str, Any]:
@@ -35,25 +23,24 @@ def proposed_values() -> dict[str, Any]:
 
 def suggest(name: str, spec: dict[str, Any], *fixed: Any) -> Any:
     """Returns a parameter's value, or records the one that is given."""
-    values = [f"--value={json.dumps(value, ensure_ascii=False)}" for value in fixed]
-    return json.loads(_call("suggest", name, json.dumps(spec, ensure_ascii=False), "-o", "json",
-                            *values).stdout)
+    texts = [json.dumps(one, ensure_ascii=False) for one in (spec, *fixed)]
+    reply = ask_agent(ENVIRONMENT, "suggest", "json", name, *texts)
+    return json.loads(reply.removeprefix("value: "))
 
 
 def log(kind: str, *words: str) -> None:
-    _call("log", kind, "--", *words)
+    ask_agent(ENVIRONMENT, "log", kind, *words)
 
 
 def log_metric(name: str, value: float, step: int = 0) -> None:
-    _call("log", "metric", f"--step={step}", "--", name, repr(float(value)))
+    log("metric", name, repr(float(value)), str(step))
 
 
 def should_stop() -> bool:
-    return _call("should-stop", accepted=(0, 1)).returncode == 0
+    return ask_agent(ENVIRONMENT, "should-stop") == "stop"
 
 
-def send_result(result: dict[str, Any], secret: str) -> None:
-    text = codec.encode_result(result, secret)
+def send_result(text: str) -> None:
     starts = range(0, len(text), codec.TAG_CHARS_MAX)
     if len(starts) > codec.RESULT_TAGS_MAX:
         path = os.path.join(ENVIRONMENT["WINNOW_ARTIFACTS"], codec.RESULT_ARTIFACT)
@@ -66,9 +53,14 @@ def send_result(result: dict[str, Any], secret: str) -> None:
     log("tag", codec.RESULT_TAG, str(len(starts)))
 
 
-def exit_now(status: int) -> NoReturn:
-    """Skips the script's `finally` blocks, which would overwrite the driver's results."""
+def flush_output() -> None:
     for stream in sys.stdout, sys.stderr:
         with contextlib.suppress(Exception):
             stream.flush()
+    ctypes.pythonapi.fflush(None)
+
+
+def exit_now(status: int) -> NoReturn:
+    """Skips the script's `finally` blocks, which would overwrite the driver's results."""
+    flush_output()
     os._exit(status)

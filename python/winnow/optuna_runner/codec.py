@@ -194,3 +194,9 @@ def decode_result(text: str, secret: str) -> dict[str, Any] | None:
         return None
     result: dict[str, Any] = pickle.loads(zlib.decompress(data))
     return result
+
+
+def result_in_tags(tags: dict[str, str]) -> str:
+    head = tags.get(RESULT_TAG, "")
+    count = min(int(head), RESULT_TAGS_MAX) if head.isdecimal() else 0
+    return "".join(tags.get(f"{RESULT_TAG}.{index}", "") for index in range(count))

@@ -13,6 +13,7 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
+from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
 from winnow.optuna_runner import seeds
@@ -21,8 +22,9 @@ from winnow.optuna_runner.mlflow_runs import RunRecorder
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, Refused, after_import, notify,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
-from winnow.optuna_runner.script_files import OpenFiles
-from winnow.optuna_runner.state import EXIT_FILE, Run, changed_files
+from winnow.optuna_runner.script_files import OpenFiles, installed_files
+from winnow.optuna_runner.state import EXIT_FILE, Run, SweepDirectory, changed_files, read_pickle
+from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
 
 OPTUNA_MAJOR_MIN = 3
@@ -37,6 +39,11 @@ class Driver:
         self.options = options
         self.argv = argv
         self.source = source
+        self.supervisor = Supervisor()
+        if options.can_use_driver:
+            self.supervisor.start()
+        options.new = options.new and self.supervisor.crashed is None
+        self.fork_check = ForkCheck()
         self.run = Run(options.home, argv)
         self.events: list[dict[str, Any]] = []  # Calls of STORAGE_FUNCTIONS with their results.
         self.replayed: list[dict[str, Any]] = []  # Calls of optimize with the study afterwards.
@@ -60,6 +67,9 @@ class Driver:
 
     def abandon_sweeps(self) -> None:
         """An unfinished sweep would continue with the home's next coordinator."""
+        if self.supervisor.crashed is not None:  # Starting over could repeat the crash forever.
+            raise Refused("cannot resume after the crash, because the script took another course; "
+                          "pass --new --set run.preload=true to give each trial its own process")
         for name in self.run.unfinished_sweeps:
             with contextlib.suppress(WinnowError):  # It may have ended, or never started.
                 query_home(self.options.home, "stop", name)
@@ -156,6 +166,16 @@ class Driver:
                                    for known in study.get_trials(deepcopy=False)}
         return mark in self._present.get(name, ())
 
+    def _protect_files(self) -> None:
+        """After a crash, the script must not clear the directories that its trials have filled."""
+        if (files := self.supervisor.crashed) is not None:
+            installed_files().directories = read_pickle(files.path("job"))["directories"]
+            installed_files().protect(files.directory, is_driver_host=True)
+
+    def note_sweep(self, files: SweepDirectory) -> None:
+        if self.supervisor.crashed is not None and self.supervisor.crashed.name == files.name:
+            self.supervisor.crashed = None
+
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         from winnow.optuna_runner.optimize import OptimizeCall
         if os.getpid() != self._pid or threading.current_thread() is not threading.main_thread():
@@ -163,15 +183,17 @@ class Driver:
             raise WinnowError("Study.optimize in a thread or child process is not supported; "
                               "call it once from the main thread, and winnow runs the trials "
                               "in parallel")
+        if self.supervisor.crashed is not None:
+            installed_files().release()
         self.active = OptimizeCall(self, study, arguments)
         try:
-            with seeds.preserved_state(), self.open_files.shared_with_trials(), \
-                    self.mlflow.paused():
+            with self.open_files.shared_with_trials(), self.mlflow.paused():
                 self.active.run()
         finally:
             self.active = None
             self._added.clear()
             self._present.clear()
+            self._protect_files()
 
     def patch(self, optuna: Any) -> None:
         if int(optuna.__version__.partition(".")[0]) < OPTUNA_MAJOR_MIN:
@@ -181,8 +203,9 @@ class Driver:
 
         @functools.wraps(optimize)
         def optimize_on_agents(study: Any, *args: Any, **kwargs: Any) -> None:
-            if self.active is not None and threading.current_thread() is threading.main_thread():
-                optimize(study, *args, **kwargs)  # In a callback, which trials do not run.
+            in_main_thread = threading.current_thread() is threading.main_thread()
+            if self.active is not None and (in_main_thread or self.active.is_in_objective()):
+                optimize(study, *args, **kwargs)  # An inner study, or one in a callback.
             else:
                 self._optimize(study, optimize_arguments(optimize, study, args, kwargs))
 
@@ -213,6 +236,7 @@ class Driver:
         """Runs the script and returns its exit status."""
         seeds.seed_libraries(self.run.record["seed"])
         self.open_files.install()
+        self._protect_files()
         after_import("mlflow", self.mlflow.patch)
         after_import("optuna", self.patch)
         status: Any = 0

@@ -15,6 +15,8 @@ STALE_S = 10
 
 
 def _refresh(file: IO[str]) -> None:
+    with contextlib.suppress(OSError), open("/proc/thread-self/comm", "w") as name:
+        name.write(threading.current_thread().name)
     while True:
         time.sleep(REFRESH_S)
         with contextlib.suppress(OSError):
@@ -63,5 +65,5 @@ def acquire(path: str) -> IO[str] | None:
     if _is_on_nfs(file):
         print(os.uname().nodename, end="", file=file, flush=True)
         os.fsync(file.fileno())
-        threading.Thread(target=_refresh, args=(file,), name="winnow", daemon=True).start()
+        threading.Thread(target=_refresh, args=(file,), name="winnow-lock", daemon=True).start()
     return file

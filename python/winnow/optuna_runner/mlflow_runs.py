@@ -89,9 +89,9 @@ class RunRecorder(_Interceptor):
         uri = str(sys.modules["mlflow"].get_tracking_uri())
         return uri.startswith(("file:", "sqlite:")) or os.path.exists(uri)
 
-    def snapshot(self) -> dict[str, Any]:
-        """Empty if the script has created nothing."""
-        if not self._results:
+    def snapshot(self, is_local: bool) -> dict[str, Any]:
+        """Empty if trials are to log to winnow, as in a pool if the script has created nothing."""
+        if not self._results and not is_local:
             return {}
         return {"results": self._results, "experiment": self._experiment,
                 "parent": _active_run_id()}

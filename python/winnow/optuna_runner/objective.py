@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Calls the objective once, with a real optuna.Trial whose sampler and pruner ask winnow."""
+"""Calls the objective, with a real optuna.Trial whose sampler and pruner ask winnow."""
 from __future__ import annotations
 
-import atexit
 import contextlib
 import json
-import logging
 import math
 import os
 import random
@@ -13,27 +11,25 @@ import signal
 import sys
 import traceback
 import warnings
-from typing import Any, NoReturn
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import optuna
 from optuna.samplers._base import _process_constraints_after_trial
 from optuna.trial import TrialState
 
-from winnow import _fork
 from winnow._names import builtin_value, choice_key, escape_name
 from winnow._optuna_import import parameter_spec
 from winnow._program import WinnowError
-from winnow.optuna_runner import agent, seeds, sweep_file, variables
+from winnow.optuna_runner import agent, sweep_file
 from winnow.optuna_runner.codec import RESULT_TAG, Codec
 from winnow.optuna_runner.script import user_traceback
-from winnow.optuna_runner.script_files import ProtectedFiles
-from winnow.optuna_runner.state import SweepDirectory, changed_files, read_pickle, user_modules
+from winnow.optuna_runner.state import SweepDirectory, user_modules
 from winnow.optuna_runner.storages import TrialStorage
 from winnow.optuna_runner.study_writer import blank_trial
 
 ATTRIBUTE_TAGS_MAX = 50
 ATTRIBUTE_CHARS_MAX = 1000
-READ_BACK_MAX = 20
 BOUND_MARGIN = 1e-3  # of the range
 
 
@@ -115,31 +111,36 @@ class Trial(optuna.Trial):
             agent.log_metric(sweep_file.STEP_METRIC, value, int(step))
 
 
-def _start_trial(study: Any, job: dict[str, Any], index: int, codec: Codec,
-                 files: SweepDirectory) -> Trial:
-    latest = read_pickle(files.path("study")) if files.has("study") else job["calls"][-1]["study"]
-    storage = TrialStorage(study._storage, latest, codec)
+def number_of(job: dict[str, Any], index: int) -> int:
+    offset = index - len(job["waiting"])
+    return int(job["waiting"][index][0] if offset < 0 else job["first_number"] + offset)
+
+
+@contextlib.contextmanager
+def _running_trial(study: Any, job: dict[str, Any], index: int, codec: Codec,
+                   storage: TrialStorage) -> Iterator[Trial]:
+    """Changes the study itself, because the objective may use the script's variable for it."""
     template = blank_trial(TrialState.RUNNING)
     offset = index - len(job["waiting"])
     if offset < 0:
-        number, packed = job["waiting"][index]
-        waiting = codec.unpack_trial(packed)
+        waiting = codec.unpack_trial(job["waiting"][index][1])
         template.user_attrs, template.system_attrs = waiting.user_attrs, waiting.system_attrs
-    else:
-        number = job["first_number"] + offset
-        if job["cells"] is not None:
-            template.system_attrs = {
-                "search_space": sweep_file.base_sampler(study.sampler)[0]._search_space,
-                "grid_id": job["cells"][offset % len(job["cells"])]}
+    elif job["cells"] is not None:
+        template.system_attrs = {
+            "search_space": sweep_file.base_sampler(study.sampler)[0]._search_space,
+            "grid_id": job["cells"][offset % len(job["cells"])]}
     trial_id = storage.create_new_trial(0, template_trial=template)
-    storage.get_trial(trial_id).number = number
-    study._storage = storage
+    storage.get_trial(trial_id).number = number_of(job, index)
+    before = study._storage, study._study_id, study.sampler, study.pruner
     # Repeats of earlier releases' trials must keep their values.
     study.sampler = AgentSampler(study.sampler, job.get("avoids_bounds", False))
-    study.pruner = AgentPruner()
+    study._storage, study._study_id, study.pruner = storage, 0, AgentPruner()
     study._stop_flag = False
     study._thread_local.in_optimize_loop = True
-    return Trial(study, trial_id)
+    try:
+        yield Trial(study, trial_id)
+    finally:
+        study._storage, study._study_id, study.sampler, study.pruner = before
 
 
 def _failure(error: BaseException, catch: tuple[Any, ...], codec: Codec) -> dict[str, Any]:
@@ -164,8 +165,7 @@ def _evaluate(trial: Trial, arguments: dict[str, Any], codec: Codec) -> dict[str
         # A handler of SIGTERM may exit; the agent then decides whether to retry.
         if isinstance(error, KeyboardInterrupt) or (
                 isinstance(error, SystemExit) and callable(signal.getsignal(signal.SIGTERM))):
-            traceback.print_exception(type(error), error, user_traceback(error))
-            agent.exit_now(1)
+            raise
         state, outcome = TrialState.FAIL, _failure(error, arguments["catch"], codec)
     try:
         with warnings.catch_warnings(record=True) as caught:
@@ -207,54 +207,47 @@ def _changed_attrs(study: Any, before: dict[str, Any], codec: Codec) -> dict[str
             for kind in ("user_attrs", "system_attrs")}
 
 
-def _clean_up(script_files: ProtectedFiles) -> None:
-    """Does for the objective what the interpreter's exit would do."""
-    _fork.before_exit()
-    atexit._run_exitfuncs()
-    logging.shutdown()
-    script_files.flush()
+def is_skipped(index: int, files: SweepDirectory) -> bool:
+    if files.try_start(index):
+        return False
+    agent.log("tag", RESULT_TAG, "skipped")
+    agent.log("state", "pruned")
+    return True
 
 
-def run_objective(study: Any, arguments: dict[str, Any], job: dict[str, Any],
-                  files: SweepDirectory, script_files: ProtectedFiles,
-                  digests: dict[str, str]) -> NoReturn:
-    """`digests` are those of the objective's variables."""
-    index = int(os.environ["WINNOW_TRIAL"])
-    files.wait_for_callbacks(index)
-    if not files.try_start(index):
-        agent.log("tag", RESULT_TAG, "skipped")
-        agent.log("state", "pruned")
-        agent.exit_now(0)
-    codec = Codec(arguments["func"])
-    trial = _start_trial(study, job, index, codec, files)
-    metrics = sweep_file.objective_metrics(study)
-    attrs = codec.pack_study(study)
-    changed_inputs = variables.differences(job["calls"][-1]["inputs"], digests)
-    notes = {"inputs": changed_inputs, "files": changed_files(job["files"])}
-    atexit._clear()  # The script's handlers run in the driver.
-    seeds.diverge(trial.number, int(os.environ.get("WINNOW_REPEAT", 1)))
-    reads, imported = study._storage.attribute_reads, len(sys.modules)
-    result = _evaluate(trial, arguments, codec)
-    result["modules"] = {path: digest for path, digest in user_modules(imported).items()
-                         if path not in script_files.written}
-    result["reads_attrs"] = study._storage.attribute_reads > reads
-    if study._stop_flag:
-        files.mark("stop")
-    ended, *added = study._storage.own_trials()
-    after = variables.variables(arguments["func"])
-    notes.update(outputs=variables.differences(digests, variables.digests(after)),
-                 history=sorted(study._storage.reads), writes=script_files.lost_writes())
-    result.update(trial=codec.pack_trial(ended), number=trial.number, warnings=notes,
-                  added=[codec.pack_trial(other) for other in added], stop=study._stop_flag,
-                  study=_changed_attrs(study, attrs, codec),
-                  read_back=sorted(script_files.read_back)[:READ_BACK_MAX])
+class Objective:
+    """`history` returns the study's other trials."""
+
+    def __init__(self, study: Any, arguments: dict[str, Any], job: dict[str, Any],
+                 history: Callable[[], list[Any]]) -> None:
+        self._study = study
+        self._arguments = arguments
+        self._job = job
+        self._history = history
+        self._codec = Codec(arguments["func"])
+
+    def call(self, index: int, attrs: dict[str, Any]) -> tuple[dict[str, Any], Any]:
+        """Returns the result for the driver, and the ended trial. `attrs` is the packed study."""
+        study, codec = self._study, self._codec
+        storage = TrialStorage(self._history, attrs, codec)
+        with _running_trial(study, self._job, index, codec, storage) as trial:
+            attrs = codec.pack_study(study)
+            reads, imported = storage.attribute_reads, len(sys.modules)
+            result = _evaluate(trial, self._arguments, codec)
+            ended, *added = storage.own_trials()
+            result.update(reads_attrs=storage.attribute_reads > reads, number=trial.number,
+                          modules=user_modules(imported), trial=codec.pack_trial(ended),
+                          added=[codec.pack_trial(other) for other in added], stop=study._stop_flag,
+                          study=_changed_attrs(study, attrs, codec),
+                          metrics=sweep_file.objective_metrics(study))
+        return result, ended
+
+
+def report(result: dict[str, Any], ended: Any, text: str) -> int:
+    """Tells the agent. `text` is the encoded result. Returns the trial's exit status."""
     failed = ended.state == TrialState.FAIL or "error" in result
     _log_attributes(ended.user_attrs)
     if not failed:
-        _log_end(ended, metrics)
-    agent.send_result(result, job["secret"])
-    _clean_up(script_files)
-    if (arguments["callbacks"] or arguments["timeout"] is not None or failed or added
-            or any(result["study"].values())):  # Otherwise the driver cannot affect the next one.
-        files.request_callbacks(index)
-    agent.exit_now(1 if failed else 0)
+        _log_end(ended, result["metrics"])
+    agent.send_result(text)
+    return int(failed)

@@ -21,10 +21,12 @@ from optuna.trial import TrialState
 
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
-from winnow.optuna_runner import codec, sweep_file, variables
-from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify
+from winnow.optuna_runner import codec, seeds, server, sharing, sweep_file, variables
+from winnow.optuna_runner.local import LocalTrials, Place, choose_place
+from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify, quoted
 from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, read_pickle, user_modules,
                                         write_file)
+from winnow.optuna_runner.storages import TrialStorage
 from winnow.optuna_runner.study_writer import ORIGIN, StudyWriter, blank_trial
 
 if TYPE_CHECKING:
@@ -50,15 +52,16 @@ _WARNINGS = {
                 "of optimize. Call study.stop, and then optimize again",
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
-    "outputs": "the objective changes {}, but trial {} runs in its own process, so the script and "
-               "other trials do not see that. Use trial.set_user_attr for results, and save "
-               "models under trial.number instead of keeping the best so far. A random generator "
-               "repeats its numbers unless the objective creates it",
+    "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
+               "not see that. Use --slots 1 on this machine, or trial.set_user_attr for results. A "
+               "random generator repeats its numbers unless the objective creates it",
+    "overwritten": "{} was overwritten by trial {}; put trial.number in its name, or pass "
+                   "--slots 1",
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
               "same time may get each other's results. Put trial.number in the name, or use "
               "--slots 1",
     "files": "{} changed while the study was running, and trial {} uses the new version",
-    "history": "the objective reads {}, which in trial {} lacks the other trials of this call of "
+    "history": "the objective reads {}, but trial {} could not get all results of this call of "
                "optimize. Use a callback instead",
 }
 
@@ -86,10 +89,17 @@ class OptimizeCall:
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
         self._checking_s = 0.0
-        self._read_back: set[str] = set()
+        self._used_files: dict[str, set[str]] = {"shared": set(), "overwritten": set()}
+        self._place = Place.REPLAY
+
+    def is_in_objective(self) -> bool:
+        return isinstance(self._study._storage, TrialStorage)
+
+    def _is_sequential(self) -> bool:
+        return self._options.is_sequential or self._place is Place.DRIVER
 
     def owns(self, study: Any) -> bool:
-        return bool(study.study_name == self._study.study_name)
+        return bool(study.study_name == self._study.study_name) and not self.is_in_objective()
 
     def defer(self, study: Any, trial: Any) -> bool:
         if self.owns(study):
@@ -101,7 +111,8 @@ class OptimizeCall:
 
     def _is_same_call(self, earlier: dict[str, Any]) -> bool:
         """A finished call is reused only with evidence that its results belong here."""
-        if not earlier["done"] or variables.distance(earlier, self._signature) == 0:
+        if (not earlier["done"] or self._driver.supervisor.crashed is not None
+                or variables.distance(earlier, self._signature) == 0):
             return True
         return any(trial.system_attrs.get(ORIGIN, "").partition("/")[0] in earlier["sweeps"]
                    for trial in self._study.get_trials(deepcopy=False))
@@ -129,7 +140,7 @@ class OptimizeCall:
                    f"{earlier['trials_before']} in the interrupted run, whose trials are now "
                    "added too; if the script restores them itself, use --new to avoid duplicates")
         if changed:
-            notify(f"{_quoted(changed)} changed since the interrupted run, which continues with "
+            notify(f"{quoted(changed)} changed since the interrupted run, which continues with "
                    "its own settings; use --new to apply the change")
 
     def _open_record(self) -> None:
@@ -139,7 +150,7 @@ class OptimizeCall:
             self._check_resumed(calls[index])
             changed = variables.differences(calls[index]["inputs"], self._signature["inputs"])
             if changed:
-                notify(f"the value of {_quoted(changed)} has changed since the interrupted run, "
+                notify(f"the value of {quoted(changed)} has changed since the interrupted run, "
                        "whose trials are kept; if that affects their results, use --new")
             if self._options.n_trials not in (None, calls[index]["n_trials"]):
                 raise Refused("--set budget.trials differs from the interrupted run; leave it out "
@@ -164,11 +175,18 @@ class OptimizeCall:
         if unused:
             name = type(sweep_file.base_sampler(self._study.sampler)[0]).__name__
             self._driver.warn_once(f"{name} {unused}", f"{name}: winnow's sampler has no "
-                                   f"equivalent of {_quoted(unused)}, and runs without")
+                                   f"equivalent of {quoted(unused)}, and runs without")
+
+    def _choose_place(self) -> None:
+        self._place = choose_place(self._driver, self._study, self._arguments)
         requests_gpus = any(key.startswith("run.resources") for key in self._options.settings)
-        if self._options.pool is None and not requests_gpus and os.path.exists("/dev/nvidia0"):
-            self._driver.warn_once("gpus", "trials get no GPU unless you request one with "
-                                   "--set run.resources.gpus=1")
+        if self._options.pool is None and self._place is not Place.DRIVER and (
+                not requests_gpus and os.path.exists("/dev/nvidia0")):
+            self._driver.warn_once("gpus", "trials get no GPU unless you pass --slots 1, or "
+                                   "request one with --set run.resources.gpus=1")
+        # Each trial would compile winnow's own code again.
+        if self._place is Place.REPLAY and sys.dont_write_bytecode:
+            compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
 
     def _remaining(self) -> int | None:
         total = self._record["n_trials"]
@@ -193,8 +211,7 @@ class OptimizeCall:
     def run(self) -> None:
         self._check_support()
         self._open_record()
-        if sys.dont_write_bytecode:  # Each trial would compile winnow's own code again.
-            compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
+        restore_generators = seeds.save_state()
         self._study._stop_flag = False
         self._study._thread_local.in_optimize_loop = True
         self._progress = _ProgressBar(self._arguments["show_progress_bar"],
@@ -207,6 +224,8 @@ class OptimizeCall:
         finally:
             self._study._thread_local.in_optimize_loop = False
             self._progress.close()
+            if self._place is not Place.DRIVER:  # Replays do not draw what callbacks do.
+                restore_generators()
         self._record["done"] = True
         self._run.save()
         self._add_to_replay(self._error)
@@ -224,6 +243,7 @@ class OptimizeCall:
         position, continues = 0, True
         while position < len(names) or (continues and not self._record["done"]
                                         and not self._is_over() and self._remaining() != 0):
+            self._choose_place()
             if position == len(names):
                 self._create_sweep()
             self._run_sweep(SweepDirectory(os.path.join(self._run.directory, names[position])))
@@ -237,7 +257,7 @@ class OptimizeCall:
 
     def _mlflow_snapshot(self) -> dict[str, Any]:
         if self._options.shares_directory or not self._driver.mlflow.uses_local_store():
-            return self._driver.mlflow.snapshot()
+            return self._driver.mlflow.snapshot(self._options.pool is None)
         self._driver.warn_once("mlflow", "trials on other hosts cannot reach the script's MLflow "
                                "runs, and start their own; pass a server to set_tracking_uri")
         return {}
@@ -260,6 +280,8 @@ class OptimizeCall:
             "calls": [*driver.replayed,
                       {**self._signature, "study": driver.snapshot(study, self._codec)}],
             "files": self._run.modules, "avoids_bounds": True,
+            "delegates": self._place is not Place.REPLAY,
+            "shares_directory": self._options.shares_directory,
             "host": os.uname().nodename, "first_number": len(trials),
             "waiting": [(trial.number, self._codec.pack_trial(trial)) for trial in waiting],
             "cells": cells, "mlflow": self._mlflow_snapshot(),
@@ -282,7 +304,8 @@ class OptimizeCall:
         location = (files.directory if self._options.shares_directory
                     else os.path.join(PACKAGED_DIRECTORY, name))
         document = sweep_file.sweep_document(self._study, self._options, name, location,
-                                             min(filter(None, limits), default=None))
+                                             min(filter(None, limits), default=None),
+                                             job["delegates"])
         if document["stop"].get("pruner") not in ("none", "threshold") and any(
                 trial.intermediate_values for trial in self._study.get_trials(deepcopy=False)):
             self._driver.warn_once("pruner", f"the pruner of sweep {name} does not compare with "
@@ -303,19 +326,47 @@ class OptimizeCall:
         job = read_pickle(files.path("job"))
         writer = StudyWriter(self._study, files.name, [number for number, _ in job["waiting"]],
                              files.start_times)
+        if not job.get("delegates"):
+            self._place = Place.REPLAY
+        self._driver.note_sweep(files)
         seen = set()
         for entry in files.results():
             seen.add(entry["index"])
             self._started = time.monotonic() - entry["elapsed"]
             self._accept(entry, writer, files)
+        if seen and self._place is Place.DRIVER:
+            self._warn_of_lost_state()
         if not files.has("ended") and not self._was_stopped(files):
-            order = files.in_sequence() if self._options.is_sequential else contextlib.nullcontext()
-            with order, self._start(files) as sweep:
-                self._follow(sweep, files, writer, seen)
-            self._check_end(sweep, files.name)
+            self._check_end(self._launch(job, files, writer, seen), files.name)
         writer.fail_running()
         files.mark("ended")
         files.unmark("stop")  # `winnow reproduce` must be able to run a trial.
+
+    def _warn_of_lost_state(self) -> None:
+        if names := sharing.changed_variables(self._arguments["func"]):
+            self._driver.warn_once("state", "trials from before the interruption are in the study, "
+                                   f"but their changes to {quoted(names)} are lost")
+
+    def _launch(self, job: dict[str, Any], files: SweepDirectory, writer: StudyWriter,
+                seen: set[int]) -> SweepDriver:
+        local = LocalTrials(self._driver, self._study, self._arguments, job, files)
+        with contextlib.ExitStack() as stack:
+            if self._options.is_sequential:
+                stack.enter_context(files.in_sequence())
+            if self._place is not Place.REPLAY:
+                listener = stack.enter_context(server.listening(files))
+            sweep = stack.enter_context(self._start(files))
+            self._is_stopping = False
+            self._stop_if_over(sweep, files)
+            if self._place is Place.WORKERS:
+                stack.enter_context(local.in_workers(listener, sweep))
+            elif self._place is Place.DRIVER:
+                for entry in local.in_driver(listener, sweep, seen, self._started):
+                    seen.add(entry["index"])
+                    self._accept(entry, writer, files)
+                    self._stop_if_over(sweep, files)
+            self._follow(sweep, files, writer, seen)
+        return sweep
 
     def _was_stopped(self, files: SweepDirectory) -> bool:
         """`winnow run` would start such a sweep again from its first trial."""
@@ -341,9 +392,11 @@ class OptimizeCall:
                     stack.callback(shutil.rmtree, packaged, ignore_errors=True)
                     shutil.copytree(self._run.directory, packaged, dirs_exist_ok=True,
                                     ignore=shutil.ignore_patterns("results", "history.json"))
+                in_driver = self._place is Place.DRIVER
+                limit = ["--slots=1"] if in_driver and not options.is_sequential else []
                 sweep = stack.enter_context(SweepDriver(
-                    files.path("sweep.yaml"), options.run_words, options.home,
-                    stdout=subprocess.DEVNULL))
+                    files.path("sweep.yaml"), limit + options.run_words, options.home,
+                    {"WINNOW_SHARES_TERMINAL": "1"} if in_driver else {}, subprocess.DEVNULL))
             except WinnowError as error:
                 if not files.has("launched"):  # The next run may correct the options.
                     self._record["sweeps"].pop()
@@ -354,30 +407,25 @@ class OptimizeCall:
             files.mark("launched")
             yield sweep
 
+    def _stop_if_over(self, sweep: SweepDriver, files: SweepDirectory) -> None:
+        if not self._is_stopping and self._remaining() != 0 and (
+                self._is_over() or self._deferred or files.has("stop")):
+            self._is_stopping = True
+            files.mark("stop")
+            os.environ["WINNOW_STOP_CAUSE"] = self._stop_reason()
+            try:
+                sweep.stop(drain=True)
+            finally:
+                del os.environ["WINNOW_STOP_CAUSE"]
+
     def _follow(self, sweep: SweepDriver, files: SweepDirectory, writer: StudyWriter,
                 seen: set[int]) -> None:
-        stopping = False
-
-        def stop_if_over() -> None:
-            nonlocal stopping
-            is_complete = self._remaining() == 0
-            if not stopping and not is_complete and (
-                    self._is_over() or self._deferred or files.has("stop")):
-                stopping = True
-                files.mark("stop")
-                os.environ["WINNOW_STOP_CAUSE"] = self._stop_reason()
-                try:
-                    sweep.stop(drain=True)
-                finally:
-                    del os.environ["WINNOW_STOP_CAUSE"]
-
-        stop_if_over()
         for trial in sweep.trials():
             entry = None if trial.number in seen else self._entry(sweep, trial)
             if entry is not None:
                 files.add_result(entry)
                 self._accept(entry, writer, files)
-            stop_if_over()
+            self._stop_if_over(sweep, files)
             files.finish_callbacks(trial.number)
 
     def _check_end(self, sweep: SweepDriver, name: str) -> None:
@@ -409,12 +457,8 @@ class OptimizeCall:
         head = trial.tags.get(codec.RESULT_TAG, "")
         if head == "skipped" or (trial.state == "cancelled" and not head):
             return None
-        if head == "artifact":
-            text = self._download_result(trial)
-        else:
-            count = int(head) if head.isdecimal() else 0
-            text = "".join(trial.tags.get(f"{codec.RESULT_TAG}.{index}", "")
-                           for index in range(min(count, codec.RESULT_TAGS_MAX)))
+        text = (self._download_result(trial) if head == "artifact"
+                else codec.result_in_tags(trial.tags))
         return {"index": trial.number, "result": text, "params": trial.params,
                 "start": trial.start_time and trial.start_time / 1000,
                 "cause": "its result did not arrive" if head else trial.cause or trial.state,
@@ -443,18 +487,22 @@ class OptimizeCall:
             if "study" in result:
                 self._codec.set_study_attrs(study._storage, study._study_id, result["study"])
             self._deferred += map(self._codec.unpack_trial, result.get("added", []))
-            trial = writer.write(entry["index"], self._codec.unpack_trial(result["trial"]))
+            if "user_attrs" in entry:
+                result["trial"]["user_attrs"] = {}
+            trial = self._codec.unpack_trial(result["trial"])
+            trial.user_attrs.update(entry.get("user_attrs", {}))
+            trial = writer.write(entry["index"], trial)
             study._thread_local.cached_all_trials = None
             self._log(trial, result, reference)
             if self._options.shares_directory:
                 self._check_modules(result.get("modules", {}), files, reference)
-            self._check_shared_files(result.get("read_back", []), reference)
+            self._check_files("shared", result.get("read_back", []), reference)
+            self._check_files("overwritten", result.get("written", []), reference)
             if not is_fatal and self._callbacks:
                 with self._watching_changes(reference):
                     self._call_back(trial)
             self._share_attrs(files)
-            if result.get("reads_attrs") and self._attrs_changed and (
-                    not self._options.is_sequential):
+            if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential():
                 self._warn("attrs", ["study.user_attrs"], reference)
         self._progress.update(time.monotonic() - self._started, study)
 
@@ -468,11 +516,11 @@ class OptimizeCall:
             self._write_modules(files)
         self._warn("files", [path for path in hashes if hashes[path] != known[path]], reference)
 
-    def _check_shared_files(self, paths: list[str], reference: str) -> None:
-        if not self._options.is_sequential:
-            self._warn("shared", [os.path.relpath(path) for path in paths
-                                  if path in self._read_back], reference)
-        self._read_back.update(paths)
+    def _check_files(self, kind: str, paths: list[str], reference: str) -> None:
+        if not self._is_sequential():
+            self._warn(kind, [os.path.relpath(path) for path in paths
+                              if path in self._used_files[kind]], reference)
+        self._used_files[kind].update(paths)
 
     def _share_attrs(self, files: SweepDirectory) -> None:
         attrs = self._codec.pack_study(self._study)
@@ -491,7 +539,7 @@ class OptimizeCall:
         """Warns of changes that do not reach the trials."""
         parts = {name: getattr(self._study, name) for name in ("sampler", "pruner")}
         checks = self._checking_s <= CHECK_SHARE_MAX * (time.monotonic() - self._started)
-        before = self._digests() if checks else None
+        before = self._digests() if checks and self._place is not Place.DRIVER else None
         yield
         if before is not None:
             self._warn("callbacks", variables.differences(before, self._digests()), reference)
@@ -500,7 +548,7 @@ class OptimizeCall:
 
     def _warn(self, kind: str, names: list[str], reference: str) -> None:
         if names:
-            self._driver.warn_once(kind, _WARNINGS[kind].format(_quoted(names), reference))
+            self._driver.warn_once(kind, _WARNINGS[kind].format(quoted(names), reference))
 
     def _call_back(self, trial: Any) -> None:
         try:
@@ -529,7 +577,8 @@ class OptimizeCall:
         elif trial.state == TrialState.PRUNED:
             _logger.info(f"Trial {trial.number} pruned. {result['message']}")
         else:
-            details = result.get("traceback", "") if result.get("caught") else ""
+            is_unseen = result.get("caught") and self._place is not Place.DRIVER
+            details = result.get("traceback", "") if is_unseen else ""
             _logger.warning(f"Trial {trial.number} failed with parameters: {trial.params} because "
                             f"of the following error: {result['message']}.\n{details}".rstrip())
         warn_once = self._driver.warn_once
@@ -541,7 +590,3 @@ class OptimizeCall:
         if result.get("number", trial.number) != trial.number:
             warn_once("number", f"trial.number was {result['number']} in the objective, but is "
                       f"{trial.number} in the study, to which other trials were added")
-
-
-def _quoted(names: list[str]) -> str:
-    return ", ".join(f"'{name}'" for name in names[:5]) + (", ..." if len(names) > 5 else "")

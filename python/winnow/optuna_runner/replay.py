@@ -16,13 +16,13 @@ from typing import Any, NoReturn
 
 from winnow import _fork
 from winnow.optuna_runner import agent, seeds, variables
-from winnow.optuna_runner.codec import Codec
+from winnow.optuna_runner.codec import Codec, encode_result
 from winnow.optuna_runner.mlflow_runs import RunReplay
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, TrialTraceback, after_import,
                                          optimize_arguments, replace_function, run_script,
                                          user_traceback)
 from winnow.optuna_runner.script_files import installed_files
-from winnow.optuna_runner.state import SweepDirectory, read_pickle
+from winnow.optuna_runner.state import SweepDirectory, changed_files, read_pickle
 
 
 class Replay:
@@ -112,14 +112,19 @@ class Replay:
         codec = Codec(arguments["func"])
         self.restore(study, calls[index]["study"], codec)
         if index == len(calls) - 1:
-            from winnow.optuna_runner.objective import run_objective
+            from winnow.optuna_runner.separate import SeparateTrials
             self._in_objective = True
             self._mlflow.release()
             self._script_files.release()
             digests = signature["inputs"]
             if self._setup:
                 self._fork_trials(digests)
-            run_objective(study, arguments, self.job, self.files, self._script_files, digests)
+            notes = {"inputs": variables.differences(calls[-1]["inputs"], digests),
+                     "files": changed_files(self.job["files"])}
+            trials = SeparateTrials(study, arguments, self.job, self.files, digests)
+            status = trials.run(lambda result: result["warnings"].update(notes))
+            trials.close()
+            agent.exit_now(status)
         if calls[index]["error"] is not None:
             raise_packed(calls[index]["error"], codec, calls[index]["cause"])
 
@@ -152,9 +157,10 @@ class Replay:
                             "be repeatable")
         print(f"{details}winnow: {error}", file=sys.stderr)
         codec = Codec()
-        agent.send_result({"trial": codec.pack_trial(blank_trial(optuna.trial.TrialState.FAIL)),
-                           "message": reason, "error": codec.pack(error), "traceback": details,
-                           "caught": False}, self.job["secret"])
+        result = {"trial": codec.pack_trial(blank_trial(optuna.trial.TrialState.FAIL)),
+                  "message": reason, "error": codec.pack(error), "traceback": details,
+                  "caught": False}
+        agent.send_result(encode_result(result, self.job["secret"]))
         agent.exit_now(1)
 
     def run(self) -> NoReturn:

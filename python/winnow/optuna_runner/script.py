@@ -138,3 +138,7 @@ def optimize_arguments(optimize: Any, study: Any, args: tuple[Any, ...],
     bound.apply_defaults()
     catch = bound.arguments["catch"]
     return {**bound.arguments, "catch": tuple(catch) if isinstance(catch, Iterable) else (catch,)}
+
+
+def quoted(names: list[str]) -> str:
+    return ", ".join(f"'{name}'" for name in names[:5]) + (", ..." if len(names) > 5 else "")

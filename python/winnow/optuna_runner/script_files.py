@@ -110,6 +110,7 @@ class ProtectedFiles(OpenFiles):
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
         self.written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
+        self.appended: set[str] = set()
 
     def protect(self, private: str, is_driver_host: bool) -> None:
         """`private` is a directory for the trial's copies."""
@@ -150,6 +151,8 @@ class ProtectedFiles(OpenFiles):
         path = os.path.abspath(file)
         if "w" in mode:
             self.written.add(path)
+        elif "a" in mode:
+            self.appended.add(path)
         elif "r" in mode and path in self.written and os.path.isfile(path):
             self.read_back.add(path)
 

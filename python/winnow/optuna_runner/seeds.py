@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import random
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from winnow.optuna_runner.script import after_import, cancel_after_import, is_user_file
@@ -13,6 +13,7 @@ from winnow.optuna_runner.script import after_import, cancel_after_import, is_us
 # Replaces the system's entropy for NumPy generators that are created without a seed.
 _entropy = random.Random()
 _seed = 0
+_pending: list[Callable[[Any], None]] = []  # of a worker's previous trial
 
 
 def _draw_entropy(bits: int) -> int:
@@ -48,21 +49,20 @@ def seed_libraries(seed: int) -> None:
     after_import("torch", _seed_torch)
 
 
-@contextlib.contextmanager
-def preserved_state() -> Iterator[None]:
-    """Undoes what callbacks draw, because trials do not run them."""
+def save_state() -> Callable[[], None]:
+    """Returns the function that restores it."""
     import numpy.random
     torch = sys.modules.get("torch")
     states = random.getstate(), _entropy.getstate(), numpy.random.get_state()
     torch_state = torch.get_rng_state() if torch else None
-    try:
-        yield
-    finally:
+
+    def restore() -> None:
         random.setstate(states[0])
         _entropy.setstate(states[1])
         numpy.random.set_state(states[2])
         if torch:
             torch.set_rng_state(torch_state)
+    return restore
 
 
 @contextlib.contextmanager
@@ -70,8 +70,9 @@ def across_fork() -> Iterator[None]:
     """If only the objective imports PyTorch, seeding it would keep it from being preloaded."""
     is_seeded = "torch" in sys.modules
     cancel_after_import(_seed_torch)
-    with preserved_state():
-        yield
+    restore = save_state()
+    yield
+    restore()
     if not is_seeded:
         after_import("torch", _seed_torch)
 
@@ -91,4 +92,7 @@ def diverge(number: int, repeat: int) -> None:
     random.seed(derived(random.random()))
     _entropy.seed(derived(_entropy.random()))
     numpy.random.seed(derived(numpy.random.random()))
+    while _pending:
+        cancel_after_import(_pending.pop())
+    _pending.append(seed_torch)
     after_import("torch", seed_torch)

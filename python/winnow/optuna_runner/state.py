@@ -114,6 +114,10 @@ class Run:
         return sorted(name for name in named if before.get(name) != now.get(name))
 
     @property
+    def lock_descriptor(self) -> int:
+        return -1 if self._lock is None else self._lock.fileno()
+
+    @property
     def directory(self) -> str:
         return os.path.join(self._parent, self.record["id"])
 
@@ -169,6 +173,7 @@ class SweepDirectory:
     def __init__(self, directory: str) -> None:
         self.directory = directory
         self.name = os.path.basename(directory)
+        self._bytes_read = 0
 
     def path(self, name: str) -> str:
         return os.path.join(self.directory, name)
@@ -193,6 +198,26 @@ class SweepDirectory:
     def add_result(self, entry: dict[str, Any]) -> None:
         with open(self.path("results"), "a", encoding="utf-8") as file:
             file.write(json.dumps(entry) + "\n")
+        self.unmark(f"pending-{entry['index']}")
+
+    def publish(self, index: int, text: str) -> None:
+        """Shows a result to the next trials, which start before the driver has it."""
+        with contextlib.suppress(OSError):
+            with open(self.path(f"new-{index}"), "w", encoding="ascii") as file:
+                file.write(text)
+            os.replace(file.name, self.path(f"pending-{index}"))
+
+    def new_results(self) -> Iterator[str]:
+        """All that have appeared since the last call, and perhaps others."""
+        for path in glob.glob(os.path.join(glob.escape(self.directory), "pending-*")):
+            with contextlib.suppress(OSError), open(path, encoding="ascii") as pending:
+                yield pending.read()
+        with open(self.path("results"), "rb") as file:
+            file.seek(self._bytes_read)
+            while (line := file.readline()).endswith(b"\n"):
+                self._bytes_read += len(line)
+                if text := json.loads(line)["result"]:
+                    yield text
 
     def start_times(self) -> dict[int, float]:
         """When the latest trials called their objective, as far as they share this directory."""

@@ -2,8 +2,11 @@
 """The storages of a trial, which are all in memory."""
 from __future__ import annotations
 
+import copy
+import functools
 import operator
 import os
+from collections.abc import Callable
 from typing import Any
 
 import optuna
@@ -80,31 +83,40 @@ class SnapshotStorage(InMemoryStorage):
 
 
 class TrialStorage(InMemoryStorage):
-    """Has the running trial and those that it adds. Earlier trials come from `history`."""
+    """Has the running trial and those that it adds. Other trials come from `history`."""
 
-    def __init__(self, history: Any, snapshot: dict[str, Any], codec: Codec) -> None:
+    def __init__(self, history: Callable[[], list[Any]], snapshot: dict[str, Any],
+                 codec: Codec) -> None:
         super().__init__()
         self.history = history
-        self.reads: set[str] = set()
         self.attribute_reads = 0
         _add_study(self, snapshot)
         codec.set_study_attrs(self, 0, snapshot)
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {**super().__getstate__(), "history": functools.partial(list, self.history())}
 
     def own_trials(self) -> list[Any]:
         return list(super().get_all_trials(0, deepcopy=False))
 
     def get_all_trials(self, study_id: int, deepcopy: bool = True, states: Any = None) -> list[Any]:
-        self.reads.add("study.trials")
-        number = self.own_trials()[0].number
-        earlier = self.history.get_all_trials(study_id, deepcopy, states)
-        trials = [trial for trial in earlier if trial.number != number]
-        return sorted([*trials, *super().get_all_trials(study_id, deepcopy, states)],
-                      key=operator.attrgetter("number"))
+        own = self.own_trials()
+        others = {trial.number: trial for trial in self.history() if trial.number != own[0].number}
+        trials = sorted((trial for trial in (*others.values(), *own)
+                         if states is None or trial.state in states),
+                        key=operator.attrgetter("number"))
+        return copy.deepcopy(trials) if deepcopy else trials
 
     def get_study_user_attrs(self, study_id: int) -> Any:
         self.attribute_reads += 1
         return super().get_study_user_attrs(study_id)
 
     def get_best_trial(self, study_id: int) -> Any:
-        self.reads.add("study.best_trial")
-        return self.history.get_best_trial(study_id)
+        return BaseStorage.get_best_trial(self, study_id)
+
+
+def close_connections(study: Any) -> None:
+    """They would keep the script from being forked. SQLAlchemy opens them again on demand."""
+    engine = getattr(getattr(study._storage, "_backend", study._storage), "engine", None)
+    if engine is not None and engine.url.database and "memory" not in str(engine.url):
+        engine.dispose()

@@ -29,6 +29,10 @@ CONSTRAINT_METRIC = "constraint"
 _RESERVED_KEYS = {"command", "config", "constraints", "enqueue", "forbid", "metrics", "objective",
                   "objectives", "open", "order", "repeats", "space", "sum", "wandb"}
 
+# Keys that work without a process for each trial.
+_DELEGATED_KEYS = ("budget.", "experiment", "notify", "run.parallel", "run.priority", "run.weight",
+                   "run.resources.cpus", "run.resources.gpus", "search.", "stop.", "table", "tags")
+
 # Optuna's sampler: winnow's, and the constructor arguments that become its options. The cells of
 # a grid are assigned by the driver.
 _SAMPLERS: dict[str, tuple[str, dict[str, str]]] = {
@@ -90,6 +94,10 @@ class Options:
         self.shares_directory = self.pool not in ("ssh", "kubernetes")
         self.is_sequential = self.pool is None and "1" in (given.get("--slots"),
                                                            self.settings.get("run.parallel"))
+        self.can_delegate = self.pool is None and all(key.startswith(_DELEGATED_KEYS)
+                                                      for key in self.settings)
+        self.can_use_driver = self.can_delegate and "run.resources.gpus" not in self.settings and (
+            self.is_sequential or ("--slots" not in given and "run.parallel" not in self.settings))
         self.run_words = [word for word in words if word != "--new"
                           and not word.startswith(("--home=", "--set=budget.trials=", "--submit="))]
         self.run_words += ["--", *(word.removeprefix("--submit=") for word in words
@@ -230,7 +238,7 @@ def objective_metrics(study: Any) -> list[str]:
     return ["value"] if count == 1 else [f"value_{index}" for index in range(count)]
 
 
-def _command(options: Options, directory: str) -> list[str]:
+def _command(options: Options, directory: str, delegates: bool) -> list[str]:
     python = [sys.executable]
     if any(key.startswith("project.env") for key in options.settings):
         python = ["python"]
@@ -238,11 +246,13 @@ def _command(options: Options, directory: str) -> list[str]:
         python = ["sh", "-c", 'test -x "$0" && exec "$0" "$@"; exec python3 "$@"', sys.executable]
     words = ["env", f"PYTHONHASHSEED={os.environ['PYTHONHASHSEED']}", "winnow", "with-python",
              *python, "-m", "winnow.optuna_runner", "trial", directory]
+    if delegates:
+        words[:0] = ["winnow", "delegate", os.path.join(directory, "server")]
     return [word.replace("{", "{{").replace("}", "}}") for word in words]
 
 
 def sweep_document(study: Any, options: Options, name: str, directory: str,
-                   n_trials: int | None) -> dict[str, Any]:
+                   n_trials: int | None, delegates: bool) -> dict[str, Any]:
     """`directory` has the job, and is relative to the project if that is packaged."""
     objectives = [{"metric": metric, "goal": direction.name.lower()}
                   for metric, direction in zip(objective_metrics(study), study.directions)]
@@ -251,7 +261,7 @@ def sweep_document(study: Any, options: Options, name: str, directory: str,
     if n_trials and n_trials <= TRIALS_MAX:
         budget = {"trials": n_trials, "count": "all"}
     document: dict[str, Any] = {
-        "sweep": 1, "name": name, "command": _command(options, directory),
+        "sweep": 1, "name": name, "command": _command(options, directory, delegates),
         # Scripts read and write their working directory, so trials use it in place.
         "project": {"path": options.directory, "env": "system",
                     "package": not options.shares_directory},
@@ -259,7 +269,7 @@ def sweep_document(study: Any, options: Options, name: str, directory: str,
         "search": search_section(study, options)[0], "stop": stop_section(study, options),
         # `catch` decides whether a failure ends the study.
         "budget": {**budget, "failures": {"max": 1, "first": 0}},
-        "run": {"preload": True},
+        "run": {"preload": not delegates},
         # Nothing that the script prints may be mistaken for its return value.
         "metrics": [{"file": "$WINNOW_TMP/metrics"}],
     }

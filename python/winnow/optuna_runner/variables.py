@@ -20,7 +20,7 @@ DEPTH_MAX = 3
 Signature = dict[str, Any]
 
 
-def _dependencies(objective: Any) -> Dependencies:
+def dependencies(objective: Any) -> Dependencies:
     found = Dependencies(is_user_file)
     found.add_function(objective)
     return found
@@ -30,7 +30,15 @@ def variables(objective: Any) -> dict[str, Any]:
     """What the objective and the user's code that it refers to can read. The names are the same
     in every process."""
     name = objective.__qualname__ if issubclass(type(objective), types.FunctionType) else None
-    return {**_dependencies(objective).values, "objective": name}
+    return {**dependencies(objective).values, "objective": name}
+
+
+def strings(objective: Any) -> set[str]:
+    """Those in the objective's code and variables. Some are the names of its files."""
+    used = dependencies(objective)
+    constants = [one for function in used.functions.values() for one in function.__code__.co_consts]
+    return {str(one) for one in (*constants, *used.values.values())
+            if guarded(isinstance, one, (str, os.PathLike), default=False)}
 
 
 def _items(value: Any) -> list[Any]:
@@ -41,7 +49,7 @@ def _items(value: Any) -> list[Any]:
 
 def references(objective: Any) -> dict[str, Any]:
     """The objective's variables and the items in them, for objects that cannot be pickled."""
-    used = _dependencies(objective)
+    used = dependencies(objective)
     found = {**used.values, **used.owners, "objective": objective,
              **{f"def {name}": function for name, function in used.functions.items()},
              **{f"type({name})": type(owner) for name, owner in used.owners.items()}}

@@ -79,7 +79,7 @@ def run_setup(lab, held):
     lab.env["PYTHONPATH"] = lab.path("site-packages")
     lab.write("table", "abcd")
     lab.write("runs", "")
-    lab.winnow("optuna", "--http", "none", "--slots", "1", PYTHON,
+    lab.winnow("optuna", "--http", "none", "--slots", "1", "--set", "run.preload=true", PYTHON,
                lab.write("tune.py", SETUP.format(held=held)))
     return lab.json("show", "last/2")["tags"]["winnow.preload"]
 
@@ -114,7 +114,7 @@ def repeats_need_the_same_modules(lab):
 
 
 def repeats_draw_new_numbers(lab):
-    lab.winnow("optuna", "--http", "none", PYTHON, lab.write("tune.py", (
+    lab.winnow("optuna", "--http", "none", "--slots", "2", PYTHON, lab.write("tune.py", (
         "import numpy, optuna, random\ndef objective(trial):\n"
         "    print(random.random(), numpy.random.rand(), file=open('drawn', 'a'), flush=True)\n"
         "    return trial.suggest_int('x', 0, 9)\n"
@@ -147,7 +147,8 @@ def preloaded_trials(lab):
     lab.write("site-packages/rich/__init__.py", "")
     lab.write("site-packages/rich/style.py", RICH)
     lab.env["PYTHONPATH"] = lab.path("site-packages")
-    for options, start in ([], "preloaded"), (["--new", "--set", "run.preload=false"], None):
+    for value, start in ("true", "preloaded"), ("false", None):
+        options = "--new", "--set", f"run.preload={value}"
         lab.write("started", "")
         lab.winnow("optuna", "--http", "none", "--slots", "1", *options, PYTHON,
                    lab.write("tune.py", PRELOADS))

@@ -1,0 +1,159 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Chooses where the trials of a local sweep run, and runs them in the driver or its forks."""
+from __future__ import annotations
+
+import contextlib
+import enum
+import functools
+import os
+import socket
+import time
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING, Any
+
+from winnow import _fork
+from winnow._program import WinnowError
+from winnow._sweep_driver import SweepDriver
+from winnow.optuna_runner import agent, codec, objective, seeds, server, sharing, variables, workers
+from winnow.optuna_runner.script import quoted
+from winnow.optuna_runner.script_files import installed_files
+from winnow.optuna_runner.separate import FILES_MAX, SeparateTrials
+from winnow.optuna_runner.state import SweepDirectory
+from winnow.optuna_runner.storages import close_connections
+
+if TYPE_CHECKING:
+    from winnow.optuna_runner.driver import Driver
+
+
+class Place(enum.Enum):
+    DRIVER = enum.auto()
+    WORKERS = enum.auto()
+    REPLAY = enum.auto()
+
+
+def _needs_driver(driver: Driver, study: Any, arguments: dict[str, Any]) -> bool:
+    if driver.options.is_sequential or len(os.sched_getaffinity(0)) == 1:
+        return True
+    names = sharing.shared_state(arguments["func"], list(arguments["callbacks"] or ()), study)
+    shared = quoted(names) or ("a GPU" if _fork.uses_gpu() else "")
+    if shared and not driver.options.quiet:
+        driver.warn_once("driver", f"the objective shares {shared} with the script, so trials run "
+                         "one at a time in its process; --slots N runs them in parallel instead")
+    return bool(shared)
+
+
+def choose_place(driver: Driver, study: Any, arguments: dict[str, Any]) -> Place:
+    if not driver.options.can_delegate:
+        return Place.REPLAY
+    if driver.options.can_use_driver and _needs_driver(driver, study, arguments):
+        return Place.DRIVER
+    close_connections(study)
+    _fork.detach_tqdm()
+    _fork.before_fork()
+    return Place.REPLAY if driver.fork_check.obstacle(driver.run.lock_descriptor) else Place.WORKERS
+
+
+def _modified_times(names: set[str]) -> set[tuple[str, int]]:
+    times = set()
+    for name in filter(os.path.isfile, names):
+        with contextlib.suppress(OSError):
+            times.add((os.path.abspath(name), os.stat(name).st_mtime_ns))
+    return times
+
+
+class LocalTrials:
+    """The trials of one sweep."""
+
+    def __init__(self, driver: Driver, study: Any, arguments: dict[str, Any], job: dict[str, Any],
+                 files: SweepDirectory) -> None:
+        self._driver = driver
+        self._study = study
+        self._arguments = arguments
+        self._job = job
+        self._files = files
+
+    def _run_in_worker(self, trials: SeparateTrials, names: set[str]) -> int:
+        """The agent does not see a worker's writes. `names` reveal most of native code's."""
+        def add_written(result: dict[str, Any]) -> None:
+            tracked = installed_files()
+            native = {path for path, _ in _modified_times(names) - before} - tracked.appended
+            result["written"] = sorted(filter(os.path.isfile, tracked.written | native))[:FILES_MAX]
+            self._driver.open_files.flush()
+
+        self._restore_generators()
+        before = _modified_times(names)
+        return trials.run(add_written)
+
+    @contextlib.contextmanager
+    def _worker(self) -> Iterator[Callable[[], int]]:
+        _fork.after_fork()
+        self._driver.fork_check.reopen_files()
+        function = self._arguments["func"]
+        trials = SeparateTrials(self._study, self._arguments, self._job, self._files,
+                                variables.digests(variables.variables(function)))
+        yield functools.partial(self._run_in_worker, trials, variables.strings(function))
+        trials.close()
+
+    def in_workers(self, listener: socket.socket,
+                   sweep: SweepDriver) -> contextlib.AbstractContextManager[None]:
+        self._restore_generators = seeds.save_state()
+        self._driver.open_files.flush()
+        return workers.serving(listener, sweep.id, self._worker)
+
+    def _report_again(self, index: int) -> int:
+        """For a result that the driver stored just before it was interrupted, or for its crash."""
+        entry = next(entry for entry in self._files.results() if entry["index"] == index)
+        result = codec.decode_result(entry["result"], self._job["secret"])
+        if result is None:
+            return int(entry.get("status", 1))
+        ended = codec.Codec().unpack_trial(result["trial"])
+        return objective.report(result, ended, entry["result"])
+
+    def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any], sweep: SweepDriver) -> int:
+        """Completes and stores the entry, and returns the exit status."""
+        entry["params"] = agent.proposed_values()
+        attrs = codec.Codec(self._arguments["func"]).pack_study(self._study)
+        with self._driver.supervisor.running(self._files, entry), self._output.interruptible(trial):
+            result, ended = self._objective.call(entry["index"], attrs)
+        if trial.is_stopped():
+            raise server.TrialStopped
+        if sweep.interrupted and "error" in result:  # Ctrl-C has reached its subprocesses too.
+            raise KeyboardInterrupt
+        entry["result"] = codec.encode_result(result, self._job["secret"])
+        entry["elapsed"] += time.time() - entry["start"]
+        self._files.add_result(entry)
+        entry["user_attrs"] = ended.user_attrs  # Even those that cannot be pickled.
+        return objective.report(result, ended, entry["result"])
+
+    def _serve(self, trial: server.DelegatedTrial, entry: dict[str, Any], sweep: SweepDriver,
+               is_known: bool) -> None:
+        try:
+            with trial.entered(), self._output.logged(trial):
+                status = (self._report_again(entry["index"]) if is_known
+                          else 0 if objective.is_skipped(entry["index"], self._files)
+                          else self._call(trial, entry, sweep))
+        except (server.TrialStopped, WinnowError, OSError):
+            if not trial.is_stopped():
+                raise
+        else:
+            trial.send_status(status)
+            sweep.wait_for(trial.connection.fileno())  # until it has relayed all output
+
+    def in_driver(self, listener: socket.socket, sweep: SweepDriver, seen: set[int],
+                  started: float) -> Iterator[dict[str, Any]]:
+        """Yields the entries of the trials, which it has added to the sweep's results."""
+        study = self._study
+        history = functools.partial(study._storage.get_all_trials, study._study_id, deepcopy=False)
+        self._objective = objective.Objective(study, self._arguments, self._job, history)
+        self._output = server.Output(echoes=True)
+        with contextlib.closing(self._output):
+            while sweep.wait_for(listener.fileno()):
+                if (trial := server.accept(listener, sweep.id)) is None:
+                    continue
+                index = int(trial.environment["WINNOW_TRIAL"])
+                entry = {"index": index, "result": "", "start": time.time(),
+                         "elapsed": time.monotonic() - started}
+                with trial.connection:
+                    self._serve(trial, entry, sweep, index in seen)
+                if entry["result"]:
+                    yield entry

@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Restarts the driver if a trial crashes in it, so that `catch` and `except` still apply."""
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import resource
+import signal
+import tempfile
+from collections.abc import Iterator
+from typing import Any
+
+from winnow import _fork
+from winnow.optuna_runner.script import notify
+from winnow.optuna_runner.state import SweepDirectory
+
+_FROM_KEYBOARD = {signal.SIGINT, signal.SIGQUIT}
+_FORWARDED = {*_FROM_KEYBOARD, signal.SIGTERM, signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2}
+_AWAITED = {*_FORWARDED, signal.SIGCHLD}
+
+
+class Supervisor:
+    def __init__(self) -> None:
+        self._note, path = tempfile.mkstemp()
+        os.unlink(path)
+        tempfile.tempdir = None  # The script may still set TMPDIR.
+        self._was_signalled = False
+        self.crashed: SweepDirectory | None = None  # the sweep, in a restarted driver
+
+    @contextlib.contextmanager
+    def running(self, files: SweepDirectory, entry: dict[str, Any]) -> Iterator[None]:
+        """`entry` becomes the trial's result if this process dies."""
+        os.pwrite(self._note, json.dumps([files.directory, entry]).encode(), 0)
+        try:
+            yield
+        finally:
+            os.ftruncate(self._note, 0)
+
+    def _wait(self, pid: int) -> int:
+        while (ended := os.waitpid(pid, os.WNOHANG))[0] == 0:
+            received = signal.sigwaitinfo(_AWAITED)
+            if received.si_signo in _FORWARDED:
+                self._was_signalled = True
+                if received.si_code <= 0 or received.si_signo not in _FROM_KEYBOARD:
+                    os.kill(pid, received.si_signo)
+        return os.waitstatus_to_exitcode(ended[1])
+
+    def _record_crash(self, status: int) -> bool:
+        note = os.pread(self._note, os.fstat(self._note).st_size, 0)
+        if not note or self._was_signalled or -status in _FORWARDED:
+            return False
+        os.ftruncate(self._note, 0)
+        directory, entry = json.loads(note)
+        cause = (f"signal {-status} ({signal.strsignal(-status)})" if status < 0
+                 else f"exit status {status}")
+        self.crashed = SweepDirectory(directory)
+        self.crashed.add_result({**entry, "cause": cause, "status": status or 1})
+        notify(f"trial {self.crashed.name}/{entry['index']} ended the script with {cause}")
+        return True
+
+    def start(self) -> None:
+        """Returns only in child processes."""
+        signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+        mask = signal.pthread_sigmask(signal.SIG_BLOCK, _AWAITED)
+        while (pid := os.fork()) != 0:
+            if not self._record_crash(status := self._wait(pid)):
+                _exit_like(status)
+        _fork.die_with_parent()
+        signal.pthread_sigmask(signal.SIG_SETMASK, mask)
+
+
+def _exit_like(status: int) -> None:
+    if status < 0:
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [-status])
+        os.kill(os.getpid(), -status)
+    os._exit(abs(status))

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Optuna's trials in the script's own process and in its forks."""
+import importlib.util
+import subprocess
+import sys
+
+from lab import equal, main, repo, wait_for
+
+sys.path.insert(0, repo("tests", "peers"))
+import optuna_runner  # noqa: E402
+from optuna_runner import OWN_PROCESSES, PYTHON, command, run, write  # noqa: E402
+
+# Code before the objective, its body, and what it shares.
+SHARING = [
+    ("best = 0", "global best; best = 1", ["best"]),
+    ("", "global model; model = 1", ["model"]),
+    ("scores = []", "scores.append(1)", ["scores"]),
+    ("best = {'a': 0}", "best['a'] += 1", ["best"]),
+    ("rng = np.random.default_rng(0)", "rng.random()", ["rng"]),
+    ("", "trial.study.best_value", ["study.best_value"]),
+    ("class Keeper:\n def keep(self): self.best = 1\nkeeper = Keeper()", "keeper.keep()", ["self"]),
+    ("class Net:\n def fit(self): self.w = 1", "Net().fit()", []),
+    ("base = {}", "own = dict(base); own['a'] = np.append(1, 2); os.environ['A'] = ''", []),
+    ("first_study = optuna.create_study()", "first_study.best_params", []),
+]
+
+
+def shared_state_is_found(lab):
+    write(lab, "from winnow.optuna_runner.sharing import shared_state\n" + "".join(
+        f"{setup}\ndef objective(trial): {body}\n"
+        "print(shared_state(objective, [], optuna.create_study()))\n"
+        for setup, body, _ in SHARING))
+    equal(lab.winnow(*command()).out.splitlines(), [str(names) for *_, names in SHARING])
+
+
+def same_as_optuna(lab):
+    write(lab, """
+        np.random.seed(1)
+        scores, study = [], optuna.create_study()
+        def objective(trial):
+            scores.append(trial.suggest_int("x", 0, 9) + np.random.rand())
+            trial.set_user_attr("model", lambda: trial.number)
+            print(len(study.trials), trial.number and study.best_value, "x" * 99999, flush=True)
+            os.system(f"echo child of {trial.number} $MLFLOW_RUN_ID")
+            return scores[-1]
+        for x in 5, 2, 7:
+            study.enqueue_trial({"x": x})
+        study.optimize(objective, n_trials=3, callbacks=[lambda *_: print(len(scores))])
+        print(scores, study.best_trial.user_attrs["model"](), np.random.rand(), type(study.pruner))
+    """)
+    plain = subprocess.run([PYTHON, "tune.py"], cwd=lab.folder, capture_output=True, text=True)
+    equal(lab.winnow("optuna", "--http", "127.0.0.1:0", PYTHON, "tune.py").out, plain.stdout)
+    assert lab.winnow("logs", "last/1").out.endswith("x\nchild of 1\n")
+
+
+def crashes_are_survived(lab):
+    for slots in 1, 2:
+        run(lab, """
+            import shutil
+            shutil.rmtree("out", ignore_errors=True)
+            os.mkdir("out")
+            def objective(trial):
+                x = trial.suggest_float("x", 0, 1)
+                note("out/ran", trial.number)
+                if trial.number == 1: os.abort()
+                return x
+            study = optuna.create_study()
+            study.optimize(objective, n_trials=4, catch=Exception)
+            assert states(study) == ["COMPLETE", "FAIL", "COMPLETE", "COMPLETE"], states(study)
+        """, "--new", slots=slots)
+        equal(sorted(lab.lines("out/ran")), list("0123"))
+        equal([row["state"] for row in lab.json("trials")].count("failed"), 1)
+
+
+def workers_last(lab):
+    run(lab, """
+        os.system("echo >> setups")
+        def objective(trial):
+            note("workers", os.getpid())
+            return trial.suggest_float("x", 0, 1)
+        optuna.create_study(storage="sqlite:///study.db").optimize(objective, n_trials=12)
+    """)
+    equal(len(lab.lines("setups")), 1)
+    assert len(set(lab.lines("workers"))) <= 2
+
+
+def other_processes_see_all_results(lab):
+    run(lab, """
+        def objective(trial):
+            trial.suggest_float("x", 0, 1)
+            return trial.number and trial.study.best_value + len(trial.study.trials)
+        study = optuna.create_study(direction="maximize")
+        study.optimize(objective, n_trials=4)
+        assert [trial.value for trial in study.trials] == [0, 2, 5, 9]
+    """, *OWN_PROCESSES, slots=1)
+
+
+BLOCKS = """
+    def objective(trial):
+        x = trial.suggest_float("x", 0, 1)
+        note("ran", trial.number)
+        wait_until(lambda: trial.number != 1 or os.path.exists("go"))
+        return x
+    study = optuna.create_study()
+    study.optimize(objective, n_trials=3)
+    print(*states(study)[:3])
+"""
+
+
+def start_blocked(lab, slots):
+    write(lab, BLOCKS)
+    lab.write("ran", "")
+    driver = lab.start(*command(slots=slots))
+    wait_for("the second trial", lambda: "1" in lab.lines("ran"))
+    return driver
+
+
+def one_trial_is_stopped(lab):
+    for slots in 1, 2:
+        driver = start_blocked(lab, slots)
+        lab.winnow("stop", "last/1")
+        equal((driver.wait(), driver.out()), (0, "COMPLETE FAIL COMPLETE\n"))
+
+
+def killed_driver_resumes(lab):
+    start_blocked(lab, 1).kill()
+    resumed = lab.start(*command(slots=1))
+    wait_for("its second attempt", lambda: lab.lines("ran").count("1") == 2)
+    lab.write("go", "")
+    equal((resumed.wait(), resumed.out()), (0, "COMPLETE COMPLETE COMPLETE\n"))
+    equal(lab.lines("ran"), list("0112"))
+
+
+if importlib.util.find_spec("optuna") is None:
+    print("skipped: python3-optuna is not installed")
+else:
+    main(shared_state_is_found, same_as_optuna, crashes_are_survived, workers_last,
+         other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
+         optuna_runner.pruning, optuna_runner.interrupt)
