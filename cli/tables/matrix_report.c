@@ -4,6 +4,7 @@
 
 #include "base/json_reader.h"
 #include "cli/io/interrupted.h"
+#include "cli/io/option_readers.h"
 #include "cli/tables/table_text.h"
 #include "client/connection/sweep_list.h"
 #include "coordinator/engine/engine.h"

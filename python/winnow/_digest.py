@@ -122,7 +122,8 @@ def _pickled_content(value: Any) -> Any:
     arguments, state, items, pairs = (*reduced[1:], None, None, None)[:4]
     if type(state) is dict:
         kept = attributes(value).keys() | (state.keys() - instance_dict(value).keys())
-        state = {name: one for name, one in state.items()
+        # A DataLoader keeps its persistent workers in `_iterator`.
+        state = {name: None if name == "_iterator" else one for name, one in state.items()
                  if name in kept and "cache" not in str(name)}
     return [arguments, state, *(list(itertools.islice(one or (), SCALARS_MAX))
                                 for one in (items, pairs))]

@@ -21,8 +21,9 @@ from optuna.trial import TrialState
 
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
-from winnow.optuna_runner import codec, seeds, server, sharing, sweep_file, variables
+from winnow.optuna_runner import codec, seeds, server, sweep_file, variables
 from winnow.optuna_runner.local import LocalTrials, Place, choose_place
+from winnow.optuna_runner.saved_state import SavedState
 from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify, quoted
 from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, read_pickle, user_modules,
                                         write_file)
@@ -53,8 +54,7 @@ _WARNINGS = {
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
-               "not see that. Use --slots 1 on this machine, or trial.set_user_attr for results. A "
-               "random generator repeats its numbers unless the objective creates it",
+               "not see that. Use --slots 1 on this machine, or trial.set_user_attr for results",
     "overwritten": "{} was overwritten by trial {}; put trial.number in its name, or pass "
                    "--slots 1",
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
@@ -329,23 +329,28 @@ class OptimizeCall:
         if not job.get("delegates"):
             self._place = Place.REPLAY
         self._driver.note_sweep(files)
-        seen = set()
-        for entry in files.results():
-            seen.add(entry["index"])
-            self._started = time.monotonic() - entry["elapsed"]
-            self._accept(entry, writer, files)
-        if seen and self._place is Place.DRIVER:
-            self._warn_of_lost_state()
+        seen = self._accept_stored(files, writer)
         if not files.has("ended") and not self._was_stopped(files):
             self._check_end(self._launch(job, files, writer, seen), files.name)
         writer.fail_running()
         files.mark("ended")
         files.unmark("stop")  # `winnow reproduce` must be able to run a trial.
 
-    def _warn_of_lost_state(self) -> None:
-        if names := sharing.changed_variables(self._arguments["func"]):
-            self._driver.warn_once("state", "trials from before the interruption are in the study, "
-                                   f"but their changes to {quoted(names)} are lost")
+    def _accept_stored(self, files: SweepDirectory, writer: StudyWriter) -> set[int]:
+        """Returns the indexes of the trials from before an interruption."""
+        in_driver, callbacks, seen = self._place is Place.DRIVER, self._callbacks, set()
+        if in_driver:
+            self._state = SavedState(self._arguments["func"], callbacks, files)
+            self._callbacks = [one for one in callbacks if one not in self._state.dependent]
+        for entry in files.results():
+            seen.add(entry["index"])
+            self._started = time.monotonic() - entry["elapsed"]
+            self._accept(entry, writer, files)
+        self._callbacks = callbacks
+        if in_driver and seen and (lost := self._state.restore()):
+            notify("trials from before the interruption are in the study, but their changes to "
+                   f"{quoted(lost)} are lost")
+        return seen
 
     def _launch(self, job: dict[str, Any], files: SweepDirectory, writer: StudyWriter,
                 seen: set[int]) -> SweepDriver:
@@ -361,9 +366,11 @@ class OptimizeCall:
             if self._place is Place.WORKERS:
                 stack.enter_context(local.in_workers(listener, sweep))
             elif self._place is Place.DRIVER:
+                self._state.save()
                 for entry in local.in_driver(listener, sweep, seen, self._started):
                     seen.add(entry["index"])
                     self._accept(entry, writer, files)
+                    self._state.save()
                     self._stop_if_over(sweep, files)
             self._follow(sweep, files, writer, seen)
         return sweep
@@ -548,7 +555,8 @@ class OptimizeCall:
 
     def _warn(self, kind: str, names: list[str], reference: str) -> None:
         if names:
-            self._driver.warn_once(kind, _WARNINGS[kind].format(quoted(names), reference))
+            self._driver.warn_once(f"{kind} {self._signature['site']}",
+                                   _WARNINGS[kind].format(quoted(names), reference))
 
     def _call_back(self, trial: Any) -> None:
         try:

@@ -18,7 +18,8 @@ SHARING = [
     ("best = {'a': 0}", "best['a'] += 1", ["best"]),
     ("rng = np.random.default_rng(0)", "rng.random()", ["rng"]),
     ("", "trial.study.best_value", ["study.best_value"]),
-    ("class Keeper:\n def keep(self): self.best = 1\nkeeper = Keeper()", "keeper.keep()", ["self"]),
+    ("class Best:\n def keep(me): me.score = 1\nbest = Best()", "best.keep()", ["best"]),
+    ("kept = []\ndef train(x, into): into.append(x)", "train(1, kept)", ["kept"]),
     ("class Net:\n def fit(self): self.w = 1", "Net().fit()", []),
     ("base = {}", "own = dict(base); own['a'] = np.append(1, 2); os.environ['A'] = ''", []),
     ("first_study = optuna.create_study()", "first_study.best_params", []),
@@ -96,13 +97,17 @@ def other_processes_see_all_results(lab):
 
 
 BLOCKS = """
+    numbers, kept = [], []
     def objective(trial):
+        global last
         x = trial.suggest_float("x", 0, 1)
         note("ran", trial.number)
         wait_until(lambda: trial.number != 1 or os.path.exists("go"))
+        numbers.append(last := trial.number)
         return x
     study = optuna.create_study()
-    study.optimize(objective, n_trials=3)
+    study.optimize(objective, n_trials=3, callbacks=[lambda *_: numbers and kept.append(last)])
+    note("variables", numbers + kept)
     print(*states(study)[:3])
 """
 
@@ -129,6 +134,7 @@ def killed_driver_resumes(lab):
     lab.write("go", "")
     equal((resumed.wait(), resumed.out()), (0, "COMPLETE COMPLETE COMPLETE\n"))
     equal(lab.lines("ran"), list("0112"))
+    equal(lab.lines("variables"), ["[0, 1, 2, 0, 1, 2]"])
 
 
 if importlib.util.find_spec("optuna") is None:
