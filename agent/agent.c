@@ -691,6 +691,7 @@ processes_make(struct agent *agent, const struct programs *programs, struct err 
                                     .recorder = programs->recorder,
                                     .helper_path = programs->helper,
                                     .flush_library = flush,
+                                    .job_threads = agent->resources.job_threads,
                                     .nodes = agent->nodes.names,
                                     .gpus = &agent->resources.gpus };
     trial_env_init(&agent->env, &env);

@@ -147,6 +147,14 @@ bool trial_env_is_threads(const char *entry)
     return threads_said_by(entry) != 0;
 }
 
+/* The batch system has set it to the size of the whole job, which trials share. */
+static bool is_job_threads(const char *entry, uint32_t job_threads)
+{
+    AUTO_FREE char *end = mem_printf("=%u", job_threads);
+    return job_threads > 0 && trial_env_is_threads(entry)
+           && str_ends(str_from(entry), str_from(end));
+}
+
 /* What stands there already comes first. */
 static void add_behind(struct trial_env *env,
                        const char *name,
@@ -187,6 +195,9 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
     struct flushing flushing = { .preload = NULL };
     for (size_t i = 0; config->environ[i] != NULL; i++) {
         const char *entry = config->environ[i];
+        if (is_job_threads(entry, config->job_threads)) {
+            continue;
+        }
         /* Who names a server of his own wants his trials to log there. */
         env->has_tracking =
             env->has_tracking && !text_has_head(entry, "MLFLOW_TRACKING_URI", '=');

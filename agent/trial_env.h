@@ -46,6 +46,7 @@ struct trial_env_config {
     const char *helper_path;
     const char *nodes;         /* machines for one trial, "a,b", this one first; NULL:
                                   localhost */
+    uint32_t job_threads;      /* as in resources_found */
     const char *flush_library; /* for LD_PRELOAD, see line_flush.c; NULL: none */
     const struct gpus *gpus;   /* offered: a trial sees its own only; outlives it all */
 };

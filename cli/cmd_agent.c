@@ -175,6 +175,10 @@ lifetime_begin(struct work *work, const struct opts *opts, struct err *err)
     opt_duration_ms(&r, OPT_IDLE_EXIT, &work->lifetime.idle_exit_ms);
     left_ms = left_ms > 0 ? left_ms : job_left_ms();
     work->lifetime.ends_ms = left_ms > 0 ? work->lifetime.begun_ms + left_ms : 0;
+    if (left_ms > 0 && !opt_given(opts, OPT_TIME)) {
+        /* The rest of an allocation is not a whole job, which any trial may try. */
+        work->lifetime.begun_ms -= job_age_in_step_ms();
+    }
     opt_duration_ms(&r, OPT_LEAD_TIME, &work->lifetime.lead_ms);
     if (left_ms == 0 && r.code == ERR_OK) {
         opt_warn_unused(opts, OPTS(OPT_LEAD_TIME),

@@ -15,6 +15,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/shell_state.h"
 #include "base/sys/subprocess.h"
+#include "coordinator/pool_program.h"
 
 /* A batch system under load may take a minute to answer. */
 #define CALL_MS 120000
@@ -26,6 +27,7 @@ struct run {
     struct batch_system *batch_system;
     struct pool_call *call;
     char *program;
+    unsigned features;
     struct subprocess *process;
     struct strbuf out, err;
 };
@@ -33,6 +35,7 @@ struct run {
 struct batch_system {
     struct batch_system_config config;
     struct list runs;
+    json_t *features; /* by the paths of programs, which are asked once */
     void (*closed)(void *ctx);
     void *closed_ctx;
 };
@@ -55,6 +58,7 @@ struct batch_system *batch_system_create(const struct batch_system_config *confi
     struct batch_system *batch_system = mem_alloc(sizeof *batch_system);
     batch_system->config = *config;
     list_init(&batch_system->runs);
+    batch_system->features = json_object();
     return batch_system;
 }
 
@@ -112,6 +116,7 @@ static void tell(struct run *run, const struct subprocess_result *result)
                                   .jobs = run->call->jobs.ptr,
                                   .jobs_len = run->call->jobs.len,
                                   .ok = ok,
+                                  .features = run->features,
                                   .terminated = terminated,
                                   .limited =
                                       exited && result->status == POOL_EXIT_LIMIT,
@@ -193,6 +198,18 @@ static void words_free(words *list)
     vec_destroy_all(list, mem_free);
 }
 
+static unsigned features_of(const struct run *run, const char *directory)
+{
+    json_t *known = run->batch_system->features;
+    AUTO_FREE char *path = fsx_path_join(text_or(directory, "."), run->program);
+    if (json_object_get(known, path) == NULL) {
+        AUTO_POOL_DESCRIPTION struct pool_description program =
+            pool_describe(&(struct pool_spec){ .kind = path }, NULL);
+        json_object_set_new_nocheck(known, path, json_integer(program.features));
+    }
+    return (unsigned)json_int(known, path);
+}
+
 static void spawn(struct run *run, const struct pool_setting *setting)
 {
     AUTO_FREE const char **shell = shell_state_words(setting->shell);
@@ -217,6 +234,7 @@ static void spawn(struct run *run, const struct pool_setting *setting)
                                         .on_stderr = on_stderr,
                                         .on_end = on_end,
                                         .ctx = run };
+    run->features = features_of(run, config.cwd);
     IGNORE_ERR(subprocess_start(&config, &run->process) != NULL, "on_end reports it");
     words_free(&args);
     words_free(&env);
@@ -240,6 +258,7 @@ void batch_system_close(struct batch_system *batch_system,
                         void (*closed)(void *ctx),
                         void *ctx)
 {
+    json_decref(mem_take(&batch_system->features));
     batch_system->closed = closed;
     batch_system->closed_ctx = ctx;
     if (list_is_empty(&batch_system->runs)) {

@@ -89,6 +89,7 @@ void hold_tasks_report(struct coordinator *c, struct hold *hold, const json_t *r
         end_call(c, hold,
                  (struct pool_answer){ .pool = (uint32_t)json_int(row, "pool"),
                                        .ok = json_flag(row, "ok"),
+                                       .features = (unsigned)json_int(row, "features"),
                                        .limited = json_flag(row, "limited"),
                                        .terminated = json_flag(row, "terminated"),
                                        .text = json_text(row, "text") });

@@ -13,6 +13,8 @@
 /* Milliseconds until the job ends, as Slurm, PBS or LSF says; 0: there is no job, or it
  * has no end. */
 int64_t job_left_ms(void);
+/* In a step of a Slurm job, how long that job has run; else 0. */
+int64_t job_age_in_step_ms(void);
 /* The same from `squeue` only, because a suspension outdates Slurm's variables. */
 int64_t job_query_left_ms(void);
 

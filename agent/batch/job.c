@@ -7,6 +7,7 @@
 
 #include <time.h>
 
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/command.h"
 #include "base/sys/environ.h"
@@ -92,6 +93,20 @@ static int64_t slurm_left_ms(void)
         return squeue_time_ms(left);
     }
     return has_end ? 1 : 0;
+}
+
+int64_t job_age_in_step_ms(void)
+{
+    int64_t start_s = 0;
+    if (environ_nonempty("SLURM_STEP_ID") == NULL) {
+        return 0;
+    }
+    if (num_parse_i64(str_from(environ_or("SLURM_JOB_START_TIME", "")), &start_s)
+        == ERR_OK) {
+        return max_i64(0, clock_wall().ms - start_s * MS_PER_S);
+    }
+    AUTO_FREE char *age = squeue_field("--format", "%M");
+    return age != NULL ? squeue_time_ms(age) : 0;
 }
 
 /* The value after `key` in the output of `qstat -f`; empty: there is none. */

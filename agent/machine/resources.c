@@ -25,8 +25,9 @@
 #include "base/num.h"
 #include "base/sys/fsx.h"
 
-#define TEXT_BYTES_MAX ((size_t)1024 * 1024)
-#define HOST_SIZE      256
+#define TEXT_BYTES_MAX  ((size_t)1024 * 1024)
+#define HTCONDOR_NO_GPU "10000"
+#define HOST_SIZE       256
 
 extern char **environ;
 
@@ -199,6 +200,34 @@ static uint32_t sge_cpus(const struct resources_system *system, const char *host
     return here > 0 ? here : slots != NULL ? limit_text_count(slots) : 0;
 }
 
+/* Of a line such as "Cpus = 4"; 0: there is none. */
+static uint32_t ad_number(const char *ad, struct str start)
+{
+    struct str rest = str_from(ad);
+    uint64_t number = 0;
+    for (struct str line; str_split_next(&rest, '\n', &line);) {
+        if (str_starts(line, start)
+            && num_parse_u64(str_sub(line, start.len, line.len), &number) == ERR_OK) {
+            return (uint32_t)number;
+        }
+    }
+    return 0;
+}
+
+static void find_htcondor(const struct resources_system *system,
+                          struct resources_found *found)
+{
+    AUTO_STRBUF struct strbuf buf = STRBUF_INIT(TEXT_BYTES_MAX);
+    const char *path = variable(system, "_CONDOR_MACHINE_AD");
+    if (path != NULL) {
+        const char *ad = text_of(system, path, &buf);
+        found->job_threads = ad_number(ad, STR_LIT("Cpus = "));
+        cpus_at_most(found, found->job_threads, RESOURCES_BY_HTCONDOR);
+        memory_at_most(found, (uint64_t)ad_number(ad, STR_LIT("Memory = ")) << 20,
+                       RESOURCES_BY_HTCONDOR);
+    }
+}
+
 /* Few clusters of these hold jobs to what they asked for. */
 static void find_jobs(const struct resources_system *system,
                       struct resources_found *found)
@@ -208,7 +237,9 @@ static void find_jobs(const struct resources_system *system,
     if (gethostname(own, sizeof own - 1) != 0) {
         own[0] = '\0';
     }
-    cpus_at_most(found, pbs_cpus(system, host), RESOURCES_BY_PBS);
+    found->job_threads = pbs_cpus(system, host);
+    cpus_at_most(found, found->job_threads, RESOURCES_BY_PBS);
+    find_htcondor(system, found);
     cpus_at_most(found, lsf_cpus(system, host), RESOURCES_BY_LSF);
     cpus_at_most(found, sge_cpus(system, host), RESOURCES_BY_SGE);
 }
@@ -217,7 +248,7 @@ static void find_job_id(const struct resources_system *system,
                         struct resources_found *found)
 {
     /* Other programs set JOB_ID too. */
-    const char *names[] = { "SLURM_JOB_ID", "PBS_JOBID", "LSB_JOBID",
+    const char *names[] = { "SLURM_JOB_ID", "PBS_JOBID", "LSB_JOBID", "_CONDOR_SLOT",
                             variable(system, "SGE_TASK_ID") != NULL ? "JOB_ID" : "" };
     for (size_t i = 0; i < ARRAY_LEN(names) && found->job_id == NULL; i++) {
         const char *id = variable(system, names[i]);
@@ -239,7 +270,7 @@ static bool gpus_by(const struct resources_system *system,
         return false;
     }
     bool by_slurm = strcmp(name, variable_name) != 0;
-    gpus_parse_visible(text, &found->gpus);
+    gpus_parse_visible(strcmp(text, HTCONDOR_NO_GPU) == 0 ? "" : text, &found->gpus);
     found->gpus.variable = variable_name;
     const char *order = text_or(variable(system, "CUDA_DEVICE_ORDER"), "");
     found->gpus.by_bus = by_slurm || strcmp(order, "PCI_BUS_ID") == 0;

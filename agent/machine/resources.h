@@ -21,6 +21,7 @@
     X(PBS, "PBS job")                                                                  \
     X(LSF, "LSF job")                                                                  \
     X(SGE, "Grid Engine job")                                                          \
+    X(HTCONDOR, "HTCondor slot")                                                       \
     X(DEVICES, "accessible devices")                                                   \
     X(VARIABLE, "from the environment")                                                \
     X(OPTION, "as requested")
@@ -33,6 +34,8 @@ struct resources_found {
     struct cpu_set allowed; /* CPUs this process may run on */
     uint32_t cpus;          /* at least 1 */
     uint64_t memory_bytes;  /* 0: unknown */
+    uint32_t job_threads; /* to which the batch system sets OMP_NUM_THREADS; 0: it does
+                             not */
     struct gpus gpus;
     enum resource_source cpus_by, memory_by, gpus_by;
     /* Borrowed from the environment; NULL: not set. */

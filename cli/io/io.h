@@ -43,7 +43,7 @@
     X(LEAD_TIME, "lead-time", 0, "TIME",                                               \
       "signal trials to checkpoint this long before the end (default 45s)")            \
     X(POOL, "pool", 0, "KIND",                                                         \
-      "run as jobs of slurm, srun, kubernetes, ssh, ray, pbs, lsf or a program")       \
+      "slurm, srun, pbs, lsf, sge, htcondor, kubernetes, ssh, ray or a program")       \
     X(NAME, "name", 0, "NAME", "name of the pool (default: its kind)")                 \
     X(PARTITION, "partition", 0, "NAME",                                               \
       "Slurm partition (default: the cluster's default)")                              \
@@ -62,7 +62,7 @@
     X(DETACH, "detach", 0, NULL,                                                       \
       "run the sweep in the background and return once it has started")                \
     X(COORDINATOR, "coordinator", 0, "WHERE",                                          \
-      "with --detach: here, or job (the default with Slurm, PBS and LSF)")             \
+      "with --detach: here, or job (the default with a batch system)")                 \
     X(COORDINATOR_ARGS, "coordinator-args", 0, "ARGS",                                 \
       "submit arguments for the coordinator's job, such as '-p cpu -A lab'")           \
     X(NO_BIND, "no-bind", 0, NULL, "do not pin trials to CPUs")                        \

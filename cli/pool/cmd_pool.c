@@ -166,7 +166,7 @@ static int add(const struct opts *opts)
     AUTO_JSON json_t *response = NULL;
     if (opts->args_len < 2) {
         output_say("pool add: expected a kind: slurm, srun, kubernetes, ssh, ray, pbs, "
-                   "lsf, or the path of a program");
+                   "lsf, sge, htcondor, or the path of a program");
         return err_exit_status(ERR_USAGE);
     }
     if (pool_text(opts, opts->args[1], opts->args + 2, opts->args_len - 2, &text, &err)
@@ -231,7 +231,8 @@ static const struct verb subcommands[] = {
                 { OPT_DRY_RUN, "print how a job would be submitted, and add nothing" },
                 { OPT_IDLE_EXIT, "end a job that has been idle this long (default 30s)" } },
       .summary = "Add a pool",
-      .text = "KIND is slurm, srun, kubernetes, ssh, ray, pbs, lsf, or the path of a program.\n"
+      .text = "KIND is slurm, srun, kubernetes, ssh, ray, pbs, lsf, sge, htcondor, or the path\n"
+              "of a program.\n"
               "Arguments after -- are passed to the submit command, such as sbatch.\n",
       .example = "  winnow pool add slurm --partition short --time 1h --max-jobs 20 -- --account=lab\n"
                  "  winnow pool add slurm --dry-run\n" },

@@ -7,6 +7,7 @@
 #include "base/json_reader.h"
 #include "base/sys/environ.h"
 #include "cli/term/term.h"
+#include "coordinator/pool_program.h"
 #include "core/spec/pool_spec.h"
 
 static const struct {
@@ -106,6 +107,20 @@ pool_text_change(const struct opts *opts, const char *text, char **out, struct e
     return print_checked(pool, out, err);
 }
 
+/* The parser, which is pure, knows those of the built-in kinds only. */
+static void put_program_defaults(json_t *pool, const char *path)
+{
+    AUTO_FREE char *kind = mem_strdup(path);
+    AUTO_POOL_DESCRIPTION struct pool_description program =
+        pool_describe(&(struct pool_spec){ .kind = kind }, NULL);
+    if ((program.features & POOL_FILLS_NODES) != 0) {
+        json_put_i64(pool, "slots", 0);
+    }
+    if ((program.features & POOL_RUNS_STEPS) != 0) {
+        json_put_i64(pool, "max_jobs", POOL_JOBS_MAX);
+    }
+}
+
 enum err_code pool_text(const struct opts *opts,
                         const char *kind,
                         const char *const *words,
@@ -115,6 +130,9 @@ enum err_code pool_text(const struct opts *opts,
 {
     AUTO_JSON json_t *pool = json_object_with("kind", kind);
     enum err_code code = ERR_OK;
+    if (strchr(kind, '/') != NULL) {
+        put_program_defaults(pool, kind);
+    }
     put_options(pool, opts);
     for (size_t i = 0; i < opts->repeats_len && code == ERR_OK; i++) {
         const char *item = opts->repeats[i].value;
@@ -140,14 +158,14 @@ bool pool_text_shares_files(const char *text)
     AUTO_POOL_SPEC struct pool_spec *spec = NULL;
     return text == NULL
            || (pool_spec_parse(text, "--pool", &spec, NULL) == ERR_OK
-               && pool_spec_shares_files(spec));
+               && pool_program_has(spec, POOL_SHARES_FILES));
 }
 
 bool pool_text_runs_steps(const char *text)
 {
     AUTO_POOL_SPEC struct pool_spec *spec = NULL;
     return text != NULL && pool_spec_parse(text, "--pool", &spec, NULL) == ERR_OK
-           && pool_spec_runs_steps(spec);
+           && pool_program_has(spec, POOL_RUNS_STEPS);
 }
 
 enum err_code pool_text_check_allocation(const char *text, struct err *err)

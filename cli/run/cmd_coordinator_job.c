@@ -47,6 +47,7 @@
 #define SUBMIT_RETRY_MS 10000
 
 #define KEEPS_FAILING "the coordinator keeps failing, see " COORDINATOR_LOG_FILE
+#define CANCELLED     "the coordinator's job was cancelled"
 #define NO_WORK       "the coordinator exited when no sweep was running"
 
 struct job {
@@ -334,13 +335,25 @@ static void renew_coordinator_job(const char *home)
     }
 }
 
+/* A job that was killed without notice could not record that itself. */
+static bool halts_if_cancelled(const char *home, const struct launch *launch)
+{
+    struct coordinator_job_status job;
+    bool is_cancelled =
+        coordinator_job_status(launch, &job, NULL) == ERR_OK && job.cancelled;
+    if (is_cancelled) {
+        halt(home, CANCELLED);
+    }
+    return is_cancelled;
+}
+
 /* Returns the coordinator's exit status; LOCAL_RUN_HANDED_OVER if it must not run. */
 static int take_over(const char *home)
 {
     AUTO_FREE char *process = process_describe_self();
     struct standby_run self = { .home = home, .checked_at = clock_mono() };
     int status = LOCAL_RUN_HANDED_OVER;
-    if (may_coordinate(home, &self.launch)) {
+    if (may_coordinate(home, &self.launch) && !halts_if_cancelled(home, &self.launch)) {
         output_say("taking over in a job of the pool, as %s", process);
         self.launch.job_starts = 0;
         self.launch.job_yields = 0;
@@ -424,7 +437,7 @@ static int signalled(struct job *job)
     }
     AUTO_FREE char *command =
         launch_resume_command(&job->launch, job->launch.sweep_name);
-    halt(job->home, "the coordinator's job was cancelled");
+    halt(job->home, CANCELLED);
     output_say("the coordinator's job was ended; unless the batch system requeues it, "
                "continue with: %s",
                command);

@@ -226,7 +226,7 @@ const struct verb cli_optuna = {
                "  --pool KIND            run the trials in batch jobs, such as slurm\n"
                "  --set KEY=VALUE        set a key of the sweep or the pool (repeatable), such as\n"
                "                         run.resources.gpus=1 or search.sampler=gp\n"
-               "  --detach               return once it has started; with Slurm, PBS and LSF the\n"
+               "  --detach               return once it has started; with a batch system the\n"
                "                         script runs in a job, otherwise in the background\n"
                "  --new                  start again instead of resuming\n"
                "  -- WORD...             arguments for sbatch or the like, up to PYTHON or a .py file\n\n"

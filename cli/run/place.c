@@ -80,25 +80,13 @@ enum err_code place_check_options(const struct opts *opts, struct err *err)
 /* The program that the launch's pool needs, if it is not there; owned. */
 static char *missing_program(const struct launch *launch)
 {
-    static const struct {
-        const char *kind, *program;
-    } submitters[] = { { "slurm", "sbatch" },
-                       { "pbs", "qsub" },
-                       { "lsf", "bsub" },
-                       { "kubernetes", "kubectl" } };
     AUTO_POOL_SPEC struct pool_spec *pool = NULL;
     if (pool_spec_parse(launch->first_pool, "pool", &pool, NULL) != ERR_OK) {
         return NULL;
     }
-    for (size_t i = 0; i < ARRAY_LEN(submitters); i++) {
-        if (strcmp(pool->kind, submitters[i].kind) == 0) {
-            AUTO_FREE char *path =
-                program_find(environ_or("PATH", NULL), submitters[i].program);
-            return path == NULL ? mem_strdup(submitters[i].program) : NULL;
-        }
-    }
-    AUTO_FREE char *own = fsx_path_join(text_or(launch->directory, "."), pool->kind);
-    return strchr(pool->kind, '/') != NULL && !fsx_exists(own) ? mem_take(&own) : NULL;
+    AUTO_POOL_DESCRIPTION struct pool_description program =
+        pool_describe(pool, launch->directory);
+    return mem_take(&program.missing);
 }
 
 static bool

@@ -81,9 +81,9 @@ static enum err_code choose_job_pool(struct start *start, struct err *err)
         return err_set(err, ERR_USAGE, "--coordinator is '%s', expected here or job",
                        place);
     }
-    bool is_job = place != NULL
-                      ? strcmp(place, "job") == 0
-                      : detach && pool != NULL && coordinator_job_is_usual(pool);
+    bool is_job = place != NULL ? strcmp(place, "job") == 0
+                                : detach && pool != NULL
+                                      && pool_program_has(pool, POOL_RUNS_COORDINATOR);
     if ((place != NULL || args != NULL) && !detach) {
         return err_set(err, ERR_USAGE,
                        "--coordinator and --coordinator-args need --detach");
@@ -100,11 +100,12 @@ static enum err_code choose_job_pool(struct start *start, struct err *err)
                        "--coordinator-args needs a coordinator that runs as a job");
     }
     if (pool == NULL
-        || (!coordinator_job_is_usual(pool) && strchr(pool->kind, '/') == NULL)) {
-        return err_set(
-            err, ERR_USAGE,
-            "--coordinator job needs a pool of Slurm, PBS or LSF, or a program of "
-            "your own");
+        || (!pool_program_has(pool, POOL_RUNS_COORDINATOR)
+            && strchr(pool->kind, '/') == NULL)) {
+        return err_set(err, ERR_USAGE,
+                       "--coordinator job needs a pool of Slurm or another batch "
+                       "system, or a program of "
+                       "your own");
     }
     if (args == NULL && earlier != NULL && earlier->job_pool != NULL) {
         start->job_pool = mem_strdup(earlier->job_pool);

@@ -384,7 +384,9 @@ static bool is_in_batch_job(void)
 {
     return environ_nonempty("SLURM_JOB_ID") != NULL
            || environ_nonempty("PBS_JOBID") != NULL
-           || environ_nonempty("LSB_JOBID") != NULL;
+           || environ_nonempty("LSB_JOBID") != NULL
+           || environ_nonempty("SGE_TASK_ID") != NULL
+           || environ_nonempty("_CONDOR_JOB_AD") != NULL;
 }
 
 enum err_code

@@ -24,68 +24,6 @@ extern char **environ;
 
 /* ---- what the job requests ---- */
 
-/* Options that size a job for trials, or that name and signal a job of agents. `takes`
- * is whether a value follows. The long ones of Slurm are prefixes, as of --mem-per-cpu.
- */
-static const struct trial_option {
-    const char *kind, *name;
-    bool takes;
-} trial_options[] = {
-    { "slurm", "--gres", true },     { "slurm", "--gpu", true },
-    { "slurm", "--tres-per", true }, { "slurm", "--mem", true },
-    { "slurm", "--cpus-per", true }, { "slurm", "--mincpus", true },
-    { "slurm", "--nodes", true },    { "slurm", "--ntasks", true },
-    { "slurm", "--licenses", true }, { "slurm", "--signal", true },
-    { "slurm", "--job-name", true }, { "slurm", "--exclusive", false },
-    { "slurm", "-G", true },         { "slurm", "-c", true },
-    { "slurm", "-N", true },         { "slurm", "-n", true },
-    { "slurm", "-L", true },         { "slurm", "-J", true },
-    { "lsf", "-gpu", true },         { "lsf", "-nnodes", true },
-    { "lsf", "-n", true },           { "lsf", "-M", true },
-    { "lsf", "-R", true },           { "lsf", "-x", false },
-};
-
-bool coordinator_job_is_usual(const struct pool_spec *pool)
-{
-    return strcmp(pool->kind, "slurm") == 0 || strcmp(pool->kind, "pbs") == 0
-           || strcmp(pool->kind, "lsf") == 0;
-}
-
-/* PBS requests everything by -l, the time limit too. */
-static size_t pbs_trial_words(const char *word, const char *next)
-{
-    static const char *const resources[] = { "select=", "nodes=", "ncpus=",
-                                             "ngpus=",  "mem=",   "place=" };
-    bool is_separate = strcmp(word, "-l") == 0 && next != NULL;
-    for (size_t i = 0; i < ARRAY_LEN(resources) && strncmp(word, "-l", 2) == 0; i++) {
-        if (strstr(is_separate ? next : word, resources[i]) != NULL) {
-            return is_separate ? 2 : 1;
-        }
-    }
-    return 0;
-}
-
-/* How many words from `word` on belong to one of those options; 0: it is another one.
- */
-static size_t trial_words(const char *kind, const char *word, const char *next)
-{
-    if (strcmp(kind, "pbs") == 0) {
-        return pbs_trial_words(word, next);
-    }
-    for (size_t i = 0; i < ARRAY_LEN(trial_options); i++) {
-        const struct trial_option *option = &trial_options[i];
-        bool is_long = option->name[1] == '-';
-        bool whole = strcmp(word, option->name) == 0;
-        bool is_prefix = strcmp(kind, "slurm") == 0
-                         && str_starts(str_from(word), str_from(option->name));
-        if (strcmp(kind, option->kind) == 0 && (whole || is_prefix)) {
-            bool has_value = is_long ? strchr(word, '=') != NULL : !whole;
-            return option->takes && !has_value && next != NULL ? 2 : 1;
-        }
-    }
-    return 0;
-}
-
 enum err_code coordinator_job_describe(const struct pool_spec *pool,
                                        const char *args,
                                        char **out,
@@ -95,7 +33,8 @@ enum err_code coordinator_job_describe(const struct pool_spec *pool,
     AUTO_VEC VEC(char *) words = { 0 };
     struct split_words given = { .list = { 0 } };
     size_t at = 0;
-    if (pool->time_ms == 0 && strcmp(pool->kind, "slurm") != 0) {
+    AUTO_POOL_DESCRIPTION struct pool_description program = pool_describe(pool, NULL);
+    if (pool->time_ms == 0 && (program.features & POOL_HAS_DEFAULT_TIME) == 0) {
         return err_set(err, ERR_USAGE,
                        "the coordinator's job needs a time limit: pass --time, or run "
                        "it on this machine with --coordinator here");
@@ -107,13 +46,8 @@ enum err_code coordinator_job_describe(const struct pool_spec *pool,
     for (size_t i = 0; i < given.list.len; i++) {
         vec_push(&words, given.list.ptr[i].text);
     }
-    for (size_t i = 0; args == NULL && i < pool->args_len;) {
-        const char *next = i + 1 < pool->args_len ? pool->args[i + 1] : NULL;
-        size_t skipped = trial_words(pool->kind, pool->args[i], next);
-        if (skipped == 0) {
-            vec_push(&words, pool->args[i]);
-        }
-        i += skipped > 0 ? skipped : 1;
+    for (size_t i = 0; args == NULL && i < program.coordinator_args.len; i++) {
+        vec_push(&words, program.coordinator_args.ptr[i]);
     }
     struct pool_spec job = *pool;
     job.before = NULL;
@@ -165,7 +99,10 @@ static enum err_code call_init(struct call *call,
         return err_set(err, ERR_NOTFOUND,
                        "the pool programs (share/winnow/pools) are not installed");
     }
-    const char *const in_directory[] = { "/bin/sh", "-c", "cd \"$0\" && exec \"$@\"",
+    /* dash would drop exported functions. */
+    const char *const in_directory[] = { fsx_exists("/bin/bash") ? "/bin/bash"
+                                                                 : "/bin/sh",
+                                         "-c", "cd \"$0\" && exec \"$@\"",
                                          launch->directory };
     for (size_t i = 0; i < ARRAY_LEN(in_directory); i++) {
         vec_push(&call->words, mem_strdup(in_directory[i]));
@@ -322,7 +259,7 @@ pool_check_request(const char *pool_text, const struct resources *need, struct e
     const struct launch launch = { .job_pool = pool_text, .directory = "." };
     AUTO_CALL struct call call;
     enum err_code code = call_init(&call, &launch, "check", err);
-    if (code != ERR_OK || !coordinator_job_is_usual(call.pool)) {
+    if (code != ERR_OK || !pool_program_has(call.pool, POOL_CHECKS_REQUESTS)) {
         return code;
     }
     struct pool pool = { .spec = call.pool };
@@ -378,6 +315,7 @@ enum err_code coordinator_job_status(const struct launch *launch,
         }
         if (str_eq_c(fields[0], name)) {
             out->queued = str_eq_c(fields[1], "waits");
+            out->cancelled = str_starts(fields[3], STR_LIT("cancelled"));
             out->exists = out->queued || str_eq_c(fields[1], "runs");
             (void)snprintf(out->id, sizeof out->id, "%.*s", STR_ARG(fields[2]));
             (void)snprintf(out->reason, sizeof out->reason, "%.*s", STR_ARG(fields[3]));

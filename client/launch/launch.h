@@ -10,6 +10,7 @@
 #include "base/warn.h"
 #include "client/connection/connection.h"
 #include "client/connection/launch_file.h"
+#include "coordinator/pool_program.h"
 #include "store/journal/journal.h"
 
 /* ---- place.c: where the trials of a launch run. Strings are owned. */
@@ -46,10 +47,6 @@ struct pool_spec;
 /* In the home: the output of detached coordinators. */
 #define COORDINATOR_LOG_FILE "coordinator.log"
 
-/* Whether the kind of pool is a batch system whose nodes share the project's directory.
- */
-bool coordinator_job_is_usual(const struct pool_spec *pool);
-
 /* Gives launch.job_pool (owned): the pool's queue, account and time limit, without the
  * arguments that request resources for trials. `args`, a command line, replaces the
  * pool's arguments; NULL: none. */
@@ -71,8 +68,9 @@ enum err_code coordinator_job_submit(const char *home,
 enum err_code coordinator_job_requeue(const struct launch *launch,
                                       struct err *err) MUST_USE;
 struct resources;
-/* Asks Slurm, PBS or LSF whether it accepts the pool's jobs for such trials, without
- * starting one. ERR_STATE: it does not. ERR_AGAIN: not now. Other pools pass. */
+/* Asks the batch system whether it accepts the pool's jobs for such trials, without
+ * starting one. ERR_STATE: it does not. ERR_AGAIN: not now. Pools without `check` pass.
+ */
 enum err_code pool_check_request(const char *pool_text,
                                  const struct resources *need,
                                  struct err *err) MUST_USE;
@@ -86,6 +84,7 @@ void coordinator_job_withdraw(const struct launch *launch);
 struct coordinator_job_status {
     bool exists; /* it is queued or running */
     bool queued;
+    bool cancelled; /* by a user, as far as the batch system tells */
     char id[64];
     char reason[160]; /* in the batch system's words; may be empty */
 };
@@ -149,9 +148,6 @@ bool detached_command_owns(const char *home,
 void pool_warn_idle_gpus(const struct sweep_spec *sweep,
                          const char *text,
                          warn_fn *warn);
-
-/* The directory of the pool programs (owned); NULL: they are not installed. */
-char *pool_programs(void);
 
 /* ---- standby.c: a second process in each job of a detached sweep's pool, which
  * becomes the coordinator whenever the home has none. So one running job is enough for

@@ -16,6 +16,7 @@ static void on_answer(void *ctx, const struct pool_answer *answer)
     json_put_bool(row, "ok", answer->ok);
     json_put_bool(row, "limited", answer->limited);
     json_put_bool(row, "terminated", answer->terminated);
+    json_put_i64(row, "features", answer->features);
     json_push(self->tasks.answers, row);
     self->tasks.calls--;
     local_workers_poll_now(self);

@@ -4,6 +4,7 @@
 
 #include "base/minmax.h"
 #include "base/sys/environ.h"
+#include "coordinator/pool_program.h"
 #include "core/parallel.h"
 #include "core/spec/pool_spec.h"
 
@@ -38,7 +39,7 @@ void parallel_warn(const struct sweep_spec *spec, uint64_t slots, warn_fn *warn)
 static uint64_t slots_of(const struct pool_spec *pool)
 {
     uint64_t jobs = pool->max_jobs;
-    if (pool_spec_runs_steps(pool)) {
+    if (pool_program_has(pool, POOL_RUNS_STEPS)) {
         uint64_t nodes = 1;
         IGNORE_ERR(
             num_parse_u64(str_from(environ_or("SLURM_JOB_NUM_NODES", "1")), &nodes),

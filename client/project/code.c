@@ -5,6 +5,7 @@
 #include "agent/prepare/env_recipe.h"
 #include "base/sys/fsx.h"
 #include "client/project/inputs.h"
+#include "coordinator/pool_program.h"
 #include "core/config/config.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/pool_spec.h"
@@ -125,7 +126,7 @@ static enum package_sharing sharing_of(const struct spec_file *file,
     bool shares = file->is_local && file->project.scratch == NULL
                   && spec->project.copying != PROJECT_COPYING_OFF;
     for (size_t i = 0; i < spec->pools_len; i++) {
-        shares = shares && pool_spec_shares_files(spec->pools[i]);
+        shares = shares && pool_program_has(spec->pools[i], POOL_SHARES_FILES);
     }
     /* A step must run again when its data changes, and a container cannot follow links.
      */

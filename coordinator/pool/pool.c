@@ -158,6 +158,7 @@ apply_pool(struct pools *pools, const struct record *record, struct err *err)
     mem_free(pool->text);
     mem_free(pool->stopped);
     pool->spec = spec;
+    pool->features = pool_features_by_name(spec->kind);
     pool->text = mem_strdup(said->text);
     pool->sweep = record->key.sweep;
     pool->holder = said->holder;

@@ -103,6 +103,7 @@ struct pool {
     bool is_unattended;     /* … nobody is there to restart it after it has stopped */
     uint64_t group;         /* … it serves the needs of this group */
     bool busy;              /* a call is out … */
+    unsigned features;      /* enum pool_feature, from its program's last response */
     bool proven;            /* one of its agents came */
     bool refused;           /* the last failure was an error of `ask` */
     unsigned fails;         /* in a row */
@@ -193,9 +194,10 @@ struct pool_answer {
     const uint32_t *jobs; /* that the call was about */
     size_t jobs_len;
     bool ok;
-    bool limited;     /* it failed at a submit limit: the job was not submitted */
-    bool terminated;  /* by SIGTERM, as all processes are when a job ends */
-    const char *text; /* the pool program's output, or why it failed */
+    bool limited;      /* it failed at a submit limit: the job was not submitted */
+    unsigned features; /* enum pool_feature */
+    bool terminated;   /* by SIGTERM, as all processes are when a job ends */
+    const char *text;  /* the pool program's output, or why it failed */
 };
 
 /* Changes of jobs that follow from it, to be recorded in order. */

@@ -23,9 +23,8 @@ bool pool_excludes(const struct pool *pool, const char *node)
 
 bool pool_can_exclude(const struct pool *pool, const char *node)
 {
-    static const char *const kinds[] = { "slurm", "srun", "lsf" };
-    return text_is_one_of(text_base_name(pool->spec->kind), kinds, ARRAY_LEN(kinds))
-           && is_node_name(node) && !pool_excludes(pool, node);
+    return (pool->features & POOL_EXCLUDES_NODES) != 0 && is_node_name(node)
+           && !pool_excludes(pool, node);
 }
 
 bool pool_has_pending_job(const struct pool *pool)

@@ -42,7 +42,7 @@ static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
     mem_free(pool->limit);
     pool->limit = mem_strdup(text);
     /* Steps are meant to fill their allocation. */
-    pool->limit_warned = pool->limit_warned || pool_spec_runs_steps(pool->spec);
+    pool->limit_warned = pool->limit_warned || (pool->features & POOL_RUNS_STEPS) != 0;
 }
 
 /* A job has left the queue, which may have made room under a submit limit. */
@@ -294,6 +294,9 @@ void pools_handle_response(struct pools *pools,
         return;
     }
     pool->busy = false;
+    if ((answer->features & POOL_IS_DESCRIBED) != 0) {
+        pool->features = answer->features;
+    }
     if (answer->call == POOL_LOOK) {
         on_look_response(pool, answer, now, out);
     } else if (answer->call == POOL_BACK) {

@@ -12,7 +12,6 @@
 #include "core/spec/spec_sections.h"
 
 #define MAX_JOBS_DEFAULT 20u
-#define MAX_JOBS_MAX     10000u
 #define IDLE_MS_DEFAULT  ((int64_t)30 * MS_PER_S)
 
 /* The kinds that winnow has programs for, and the keys that only they have. */
@@ -26,6 +25,8 @@ static const struct {
               { "ray", false, { "address" } },
               { "pbs", false, { "queue" } },
               { "lsf", false, { "queue" } },
+              { "sge", false, { "queue", "pe", "memory_resource", "gpu_resource" } },
+              { "htcondor", false, { NULL } },
               { "srun", true, { NULL } } };
 
 static size_t kind_index(const char *kind)
@@ -130,37 +131,45 @@ static void add_option(struct pool_spec *spec, const char *name, struct spec_ite
     spec->options[spec->options_len++] = option;
 }
 
-/* A built-in kind accepts only its own keys; a custom one gets `options` unchanged. */
+#define KIND_KEYS_MAX (ARRAY_LEN(kinds) * ARRAY_LEN(kinds[0].keys))
+
+/* Those of one kind, or beyond the last kind those of all. Returns their number. */
+static size_t list_keys(size_t kind, const char **out)
+{
+    size_t len = 0;
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        for (size_t k = 0; k < ARRAY_LEN(kinds[i].keys) && kinds[i].keys[k] != NULL;
+             k++) {
+            if ((kind == i || kind == ARRAY_LEN(kinds))
+                && !text_is_one_of(kinds[i].keys[k], out, len)) {
+                out[len++] = kinds[i].keys[k];
+            }
+        }
+    }
+    return len;
+}
+
+/* A built-in kind accepts only its own keys. A custom one, which may be a copy of any,
+ * accepts all of them, and `options`. */
 static void read_options(struct spec_map *map, struct pool_spec *spec)
 {
     size_t kind = kind_index(spec->kind);
-    if (kind < ARRAY_LEN(kinds)) {
-        spec->options =
-            mem_alloc_array(ARRAY_LEN(kinds[kind].keys), sizeof *spec->options);
-        for (size_t i = 0; i < ARRAY_LEN(kinds[kind].keys); i++) {
-            const char *key = kinds[kind].keys[i];
-            struct spec_item item = { .node = NULL };
-            if (key != NULL) {
-                item = spec_key(map, key);
-            }
-            if (item.node != NULL) {
-                add_option(spec, key, item);
-            }
+    bool is_custom = kind == ARRAY_LEN(kinds);
+    struct spec_item options =
+        is_custom ? spec_key(map, "options") : (struct spec_item){ .node = NULL };
+    const struct yaml_node *own =
+        options.node != NULL ? spec_map(options).item.node : NULL;
+    spec->options = mem_alloc_array(KIND_KEYS_MAX + (own != NULL ? own->len : 0),
+                                    sizeof *spec->options);
+    const char *keys[KIND_KEYS_MAX] = { NULL };
+    for (size_t i = 0, len = list_keys(kind, keys); i < len; i++) {
+        struct spec_item item = spec_key(map, keys[i]);
+        if (item.node != NULL) {
+            add_option(spec, keys[i], item);
         }
-        return;
     }
-    struct spec_item options = spec_key(map, "options");
-    if (options.node == NULL) {
-        return;
-    }
-    struct spec_map own = spec_map(options);
-    if (own.item.node == NULL) {
-        return;
-    }
-    spec->options = mem_alloc_array(own.item.node->len, sizeof *spec->options);
-    for (size_t i = 0; i < own.item.node->len; i++) {
-        add_option(spec, own.item.node->keys[i]->text,
-                   spec_at(options, own.item.node->items[i]));
+    for (size_t i = 0; own != NULL && i < own->len; i++) {
+        add_option(spec, own->keys[i]->text, spec_at(options, own->items[i]));
     }
 }
 
@@ -179,7 +188,7 @@ static uint32_t places_at(const char *hosts)
         }
         places += at_host;
     }
-    return places > 0 && places < MAX_JOBS_MAX ? (uint32_t)places : MAX_JOBS_MAX;
+    return places > 0 && places < POOL_JOBS_MAX ? (uint32_t)places : POOL_JOBS_MAX;
 }
 
 static void bound_by_hosts(struct pool_spec *spec)
@@ -192,16 +201,13 @@ static void bound_by_hosts(struct pool_spec *spec)
     }
 }
 
-bool pool_spec_runs_steps(const struct pool_spec *spec)
-{
-    return strcmp(spec->kind, "srun") == 0;
-}
-
 static void set_defaults_of_kind(struct pool_spec *spec)
 {
     size_t i = kind_index(spec->kind);
     spec->slots = i < ARRAY_LEN(kinds) && kinds[i].whole ? 0 : 1;
-    spec->max_jobs = pool_spec_runs_steps(spec) ? MAX_JOBS_MAX : MAX_JOBS_DEFAULT;
+    spec->max_jobs = (pool_features_by_name(spec->kind) & POOL_RUNS_STEPS) != 0
+                         ? POOL_JOBS_MAX
+                         : MAX_JOBS_DEFAULT;
 }
 
 static void read_time(struct spec_item item, struct pool_spec *spec)
@@ -224,8 +230,8 @@ static void read_map(struct spec_item item, struct pool_spec *spec)
     }
     read_name(spec_key(&map, "name"), kind, spec);
     set_defaults_of_kind(spec);
-    spec_u32(spec_key(&map, "max_jobs"), 1, MAX_JOBS_MAX, &spec->max_jobs);
-    spec_u32(spec_key(&map, "max_waiting"), 1, MAX_JOBS_MAX, &spec->max_waiting);
+    spec_u32(spec_key(&map, "max_jobs"), 1, POOL_JOBS_MAX, &spec->max_jobs);
+    spec_u32(spec_key(&map, "max_waiting"), 1, POOL_JOBS_MAX, &spec->max_waiting);
     spec_u32(spec_key(&map, "slots"), 0, SLOTS_PER_AGENT_MAX, &spec->slots);
     read_time(spec_key(&map, "time"), spec);
     spec_duration(spec_key(&map, "lead_time"), &spec->lead_ms);
@@ -244,15 +250,10 @@ const char *pool_spec_nearest_key(struct str name)
     static const char *const common[] = { "kind",   "name", "max_jobs",  "max_waiting",
                                           "slots",  "time", "lead_time", "idle",
                                           "before", "args", "options" };
-    const char *keys[ARRAY_LEN(common) + ARRAY_LEN(kinds) * ARRAY_LEN(kinds[0].keys)];
-    size_t len = ARRAY_LEN(common);
+    const char *keys[ARRAY_LEN(common) + KIND_KEYS_MAX] = { NULL };
     memcpy(keys, common, sizeof common);
-    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        for (size_t k = 0; k < ARRAY_LEN(kinds[i].keys) && kinds[i].keys[k] != NULL;
-             k++) {
-            keys[len++] = kinds[i].keys[k];
-        }
-    }
+    size_t len =
+        ARRAY_LEN(common) + list_keys(ARRAY_LEN(kinds), keys + ARRAY_LEN(common));
     return str_nearest(name, keys, len);
 }
 
@@ -383,32 +384,6 @@ void spec_print_pools(const struct sweep_spec *spec, struct strbuf *out)
     }
 }
 
-/* Of sbatch, qsub and bsub, with the value in the same word or in the next one. */
-static bool requests_gpus(const char *kind, const char *previous, const char *word)
-{
-    struct str text = str_from(word);
-    if (strcmp(kind, "slurm") == 0) {
-        bool is_gres =
-            strcmp(previous, "--gres") == 0 || str_starts(text, STR_LIT("--gres="));
-        return (is_gres && strstr(word, "gpu") != NULL
-                && !str_ends(text, STR_LIT(":0")))
-               || str_starts(text, STR_LIT("--gpus"))
-               || str_starts(text, STR_LIT("-G"));
-    }
-    return strcmp(word, "-gpu") == 0
-           || (strstr(word, "ngpus") != NULL && strstr(word, "ngpus=0") == NULL);
-}
-
-const char *pool_spec_gpu_argument(const struct pool_spec *spec)
-{
-    for (size_t i = 0; i < spec->args_len; i++) {
-        if (requests_gpus(spec->kind, i > 0 ? spec->args[i - 1] : "", spec->args[i])) {
-            return spec->args[i];
-        }
-    }
-    return NULL;
-}
-
 char *pool_idle_gpus(uint32_t job_gpus,
                      uint32_t slots,
                      uint32_t trial_gpus,
@@ -458,9 +433,12 @@ void pool_spec_cleanup(struct pool_spec **spec)
     pool_spec_destroy(*spec);
 }
 
-bool pool_spec_shares_files(const struct pool_spec *spec)
+unsigned pool_features_by_name(const char *kind)
 {
-    static const char *const batch_systems[] = { "slurm", "srun", "pbs", "lsf" };
-    return text_is_one_of(text_base_name(spec->kind), batch_systems,
-                          ARRAY_LEN(batch_systems));
+    const char *name = text_base_name(kind);
+    return (str_list_has(STR_LIT("slurm srun pbs lsf"), ' ', name) ? POOL_SHARES_FILES
+                                                                   : 0u)
+           | (str_list_has(STR_LIT("slurm srun lsf"), ' ', name) ? POOL_EXCLUDES_NODES
+                                                                 : 0u)
+           | (strcmp(kind, "srun") == 0 ? POOL_RUNS_STEPS : 0u);
 }

@@ -10,7 +10,8 @@
 struct spec_item;
 
 /* Pools of one sweep file. */
-#define POOLS_MAX 16
+#define POOLS_MAX     16
+#define POOL_JOBS_MAX 10000u
 /* Words for the site's own command. */
 #define POOL_ARGS_MAX 64
 /* Of one option, such as all hosts: it becomes a variable of a program. */
@@ -49,13 +50,21 @@ enum err_code pool_spec_parse(const char *text,
 const char *pool_spec_nearest_key(struct str name);
 /* As a map on one line, with all defaults filled in. */
 void pool_spec_print(const struct pool_spec *spec, struct strbuf *out);
-/* Whether its jobs see the same files as the command that submits them. */
-bool pool_spec_shares_files(const struct pool_spec *spec);
-/* Whether its jobs are steps of the Slurm job that the command runs in, one per node.
- * They do not outlive the coordinator. */
-bool pool_spec_runs_steps(const struct pool_spec *spec);
-/* The argument by which its jobs request GPUs, borrowed; NULL: none does. */
-const char *pool_spec_gpu_argument(const struct pool_spec *spec);
+
+/* What a pool's program declares; see `describe` in docs/reference/pools.md. */
+enum pool_feature {
+    POOL_IS_DESCRIBED = 1u << 0,
+    POOL_SHARES_FILES = 1u << 1,
+    POOL_EXCLUDES_NODES = 1u << 2,
+    POOL_RUNS_COORDINATOR = 1u << 3,
+    POOL_HAS_DEFAULT_TIME = 1u << 4,
+    POOL_CHECKS_REQUESTS = 1u << 5,
+    POOL_RUNS_STEPS = 1u << 6,
+    POOL_FILLS_NODES = 1u << 7,
+};
+/* For programs without that call, which earlier releases told apart by their names. */
+unsigned pool_features_by_name(const char *kind);
+
 /* Why some of a job's GPUs stay idle, and the remedy, as the end of a warning; owned.
  * NULL: `slots` trials with `trial_gpus` each (gpu_share.h) use all of them. */
 char *pool_idle_gpus(uint32_t job_gpus,

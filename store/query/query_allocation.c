@@ -291,7 +291,7 @@ static const char *main_waste(const struct account *account)
     if (used[USE_REPEATED] >= max_f64(used[USE_FAILED], used[USE_IDLE])) {
         return "on trials that were interrupted and started again; set run.checkpoint, "
                "or "
-               "request longer jobs with --time";
+               "request longer jobs with --time (for the pool srun, that of sbatch)";
     }
     if (used[USE_FAILED] >= used[USE_IDLE]) {
         return "on trials that failed or were cancelled; winnow failures shows why";

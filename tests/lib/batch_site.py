@@ -32,7 +32,7 @@ class Site:
         for command in COMMANDS:
             path = os.path.join(self.bin, command)
             with open(path, "w") as file:
-                file.write(f"#!/bin/sh\nexec {shlex.join(python)} "
+                file.write(f"#!/bin/bash\nexec {shlex.join(python)} "
                            f"{shlex.quote(self.folder)} {command} \"$@\"\n")
             os.chmod(path, 0o755)
         self.save("jobs", [])

@@ -36,7 +36,7 @@ void judge_whole_job(const struct engine *engine,
     ended->end = END_TIMEOUT;
     strbuf_addf(cause,
                 "%sit used a whole job without saving a checkpoint: request longer "
-                "jobs with --time, or %s",
+                "jobs with --time (for the pool srun, that of sbatch), or %s",
                 cause->len > 0 ? "; " : "",
                 sweep->spec->run.checkpoint == CHECKPOINT_NONE
                     ? "set run.checkpoint and save checkpoints"

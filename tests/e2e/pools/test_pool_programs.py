@@ -7,6 +7,7 @@ import json
 import os
 import random
 import re
+import shutil
 import subprocess
 
 from batch_site import Site
@@ -85,30 +86,63 @@ def nasty(choice):
                    for _ in range(30)).strip("\n") + "."
 
 
+def conformance(lab):
+    pool = Pool(lab, "slurm")
+    for kind in "slurm", "pbs", "lsf":
+        pool.site.save("jobs", [])
+        copy = shutil.copy(repo("packaging", "pools", kind), lab.path("renamed"))
+        with subprocess.Popen([repo("packaging", "pools", "conformance"), copy], cwd=lab.folder,
+                              env={**pool.env, "WAIT_S": "60"}, stdout=subprocess.PIPE,
+                              text=True) as suite:
+            said = [next(line for line in suite.stdout if "FAILED" in line or "lists" in line)]
+            pool.site.run(len(pool.site.load("jobs")))
+            said += suite.stdout
+        equal(suite.returncode, 0, f"{kind}: {said}")
+
+
+# The pool's arguments, those of the coordinator's job, and whether they request GPUs.
+DESCRIBED = [
+    ("slurm", "-A lab --gres gpu:1 --mem=9G -c4 --exclusive -q x", "-A lab -q x", True),
+    ("slurm", "--gres=gpu:0 -J mine", "", False),
+    ("pbs", "-l mem=8gb,storage=lab -lngpus=1", "-l storage=lab", True),
+    ("pbs", "-l select=2:ncpus=4:model=rom:gpu_model=a", "-l select=1:model=rom", False),
+    ("lsf", "-P lab -gpu num=1 -R select[el9]rusage[tmp=9] -n 4", "-P lab -R select[el9]", True),
+    ("sge", "-P lab -pe smp 4 -l h_vmem=4G,arch=x,gpu=1", "-P lab -l arch=x", True),
+    ("htcondor", "request_gpus=1 +Project=1", "+Project=1 universe=local", True),
+]
+
+
+def programs_know_their_arguments(lab):
+    for kind, args, kept, has_gpus in DESCRIBED:
+        said = subprocess.check_output([repo("packaging", "pools", kind), "describe",
+                                        *args.split()], text=True, env=lab.env)
+        equal((re.findall("coordinator_arg (.*)", said), "gpu_request" in said),
+              (kept.split(), has_gpus), args)
+
+
+def grid_engine_and_htcondor_requests(lab):
+    pool = Pool(lab, "sge")
+    pool.env.update(WINNOW_DRY_RUN="1", WINNOW_JOB=NAME % 1, WINNOW_POOL_PE="threads")
+    with open(os.path.join(pool.site.bin, "qconf"), "w") as file:
+        file.write("#!/bin/sh\necho 'mem_free mf MEMORY <= YES YES'; echo 'gpu g INT <= YES JOB'")
+    os.chmod(file.name, 0o755)
+    equal(re.findall(r"#\$ -(?:l|pe) (.*)", pool.call("ask").stdout),
+          ["threads 6", "mem_free=667M", "gpu=2", "h_rt=3601"])
+    pool.program = repo("packaging", "pools", "htcondor")
+    equal(re.findall("request_(.*)", pool.call("ask", "request_disk=1G").stdout),
+          ["cpus = 6", "memory = 4001", "gpus = 2", "disk=1G"])
+
+
 def batch(kind, asked, refusal, reason):
     """One of the batch systems that run the job's script in the folder where it was asked for."""
     def test(lab):
         pool, site = Pool(lab, kind), Site(lab.path("site"))
-        choice = random.Random(SEED)
         site.say("Welcome!\n12 jobs wait today", status=0)
-        for number in (1, 2):
-            told = nasty(choice)
-            lab.write("told", told)
-            before = f"TOLD=$(cat {lab.path('told')}; echo \"it's\n#two\")\nexport TOLD"
-            place = pool.ask(number, WINNOW_BEFORE=before)
-            assert place.split(".")[0] == str(number), place
-            job = site.job(number)
-            equal(job["asked"], asked)
-            equal(site.run(number), 3, "the agent's exit status")
-            lines = lab.read("started").split("\n")
-            equal(lines[:3], [pool.folder, NAME % number, ""])
-            equal("\n".join(lines[3:lines.index("agent")]), told + "it's\n#two")
-            args = " ".join(lines[lines.index("agent"):-1])
-            assert re.fullmatch("agent --slots 3 --idle-exit 90s( --time 3[56]..s)?", args), args
-            state, where, text = pool.look(number)[number]
-            equal((state, where), ("ended", place))
-            assert text.endswith(f": cannot start: reason of {NAME % number}"), text
-            assert "WINNOW_PROGRAM" not in job["env"], "jobs inherit what concerns the pool"
+        place = pool.ask(1)
+        equal((place.split(".")[0], site.job(1)["asked"]), ("1", asked))
+        equal(site.run(1), 3, "the agent's exit status")
+        assert pool.look(1)[1][2].endswith(f": cannot start: reason of {NAME % 1}")
+        pool.ask(2)
 
         site.say(None)
         pool.ask(3, WINNOW_BEFORE="exit 0")
@@ -332,6 +366,8 @@ def pbs_details(lab):
     equal(pool.look(1)[1][:2], ("waits", "1.pbs"))
     pool.back(1)
     equal(site.job(1)["state"], "ended")
+    pool.ask(2, "-l", "select=1:gpu_model=a100")
+    equal(site.job(2)["asked"][0], "select=1:ncpus=6:mem=4001mb:ngpus=2:gpu_model=a100")
 
 
 def a_trial_on_slurm(lab):
@@ -497,7 +533,7 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
            "Invalid partition name specified", "QOSMaxJobsPerUserLimit"),
      batch("pbs", ["select=1:ncpus=6:mem=4001mb:ngpus=2", "walltime=3601"], "qsub: Unknown queue",
            "Insufficient amount of resource: ncpus (R: 6 A: 0 T: 4) " + "and more " * 12 + "."),
-     batch("lsf", ["6", "span[ptile=6]", "rusage[mem=4001MB]", "4001MB", "num=2", "61"],
+     batch("lsf", ["6", "span[ptile=6]", "rusage[mem=4001MB/host]", "4001MB", "num=2", "61"],
            "nosuch: No such queue. Job not submitted.", "Job slot limit reached;"),
      batch_details("slurm", "--job-name", "SLURM_JOB_ID", [
          (f"sbatch: error: {reason}\nsbatch: error: {POLICY}", status) for reason, status in (
@@ -510,4 +546,4 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
      lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, job_steps,
-     kubernetes, ssh)
+     kubernetes, ssh, conformance, programs_know_their_arguments, grid_engine_and_htcondor_requests)

@@ -336,6 +336,7 @@ static void test_jobs_of_other_batch_systems(void **state)
     struct resources_found found;
     machine_init(&machine, "0-15");
     put(&machine, "/spool/nodes", "node7\nnode7\nnode7\nnode8\n");
+    put(&machine, "/spool/ad", "TotalCpus = 16.0\nCpus = 3\nMemory = 512\n");
     put(&machine, "/spool/pe",
         "node6.example.org 4 all.q@node6.example.org UNDEFINED\n"
         "node7.example.org 5 all.q@node7.example.org 0,1\n");
@@ -358,6 +359,7 @@ static void test_jobs_of_other_batch_systems(void **state)
         { { "LSB_MCPU_HOSTS=node7 1", "LSB_BIND_CPU_LIST=0,1,2,3" },
           16,
           RESOURCES_BY_MACHINE },
+        { { "_CONDOR_MACHINE_AD=/spool/ad" }, 3, RESOURCES_BY_HTCONDOR },
         { { "NSLOTS=1" }, 1, RESOURCES_BY_SGE },
         { { "NSLOTS=9", "PE_HOSTFILE=/spool/pe" }, 5, RESOURCES_BY_SGE },
         { { "NSLOTS=40" }, 16, RESOURCES_BY_MACHINE },

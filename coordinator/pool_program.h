@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* pool_program.h – finds a pool's program, and asks it what it can do (`describe` in
+ * docs/reference/pools.md). */
+#ifndef COORDINATOR_POOL_PROGRAM_H
+#define COORDINATOR_POOL_PROGRAM_H
+
+#include "core/spec/pool_spec.h"
+
+/* The directory of the built-in programs (owned); NULL: they are not installed. */
+char *pool_programs(void);
+
+struct pool_description {
+    unsigned features; /* enum pool_feature */
+    char *missing;     /* a command that this machine lacks; NULL: none */
+    char *gpu_request; /* the argument or variable that requests GPUs; NULL: none */
+    VEC(char *) coordinator_args;
+};
+
+/* Waits for the program. A relative path starts at `directory`; NULL: here. */
+struct pool_description pool_describe(const struct pool_spec *pool,
+                                      const char *directory);
+void pool_description_fini(struct pool_description *description);
+#define AUTO_POOL_DESCRIPTION CLEANUP(pool_description_fini)
+
+bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature);
+
+#endif
