@@ -30,7 +30,9 @@ search: {sampler: grid}
 objective: {metric: loss}
 keep_files: true
 """
-TRAIN = "echo $1$2 >>{0}/started; sleep 6; echo $1$2 >model; echo loss=$2; echo $1$2 >>{0}/ended\n"
+TRAIN = """set -e
+echo $1$2 >>{0}/started; sleep 6; echo $1$2 >model; echo loss=$2; echo $1$2 >>{0}/ended
+"""
 
 
 def winnow(*words: str) -> str:

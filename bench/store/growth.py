@@ -65,7 +65,8 @@ def main() -> None:
     os.environ["WINNOW"] = str(parser.parse_args().build.resolve() / "winnow")
     for unit, sweep, size in ("points", with_points, 1_000_000), ("cells", with_cells, 100):
         with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
-            small, large = measure(sweep(size), Path(first)), measure(sweep(10 * size), Path(second))
+            small = measure(sweep(size), Path(first))
+            large = measure(sweep(10 * size), Path(second))
         print(f"| | {size:,} {unit} | {10 * size:,} | ratio |\n| --- | --- | --- | --- |")
         for name, value in small.items():
             ratio = f"{large[name] / value:.1f}" if value else "-"
