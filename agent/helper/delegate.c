@@ -30,7 +30,7 @@ static int ask_server(const char *link, struct streams *out)
     struct msghdr message = { .msg_control = control,
                               .msg_controllen = sizeof control };
     int server = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
-    if (readlink(link, address.sun_path, sizeof address.sun_path - 1) < 0
+    if (server < 0 || readlink(link, address.sun_path, sizeof address.sun_path - 1) < 0
         || connect(server, (struct sockaddr *)&address, sizeof address) != 0
         || recvmsg(server, &message, 0) < 0) {
         return -1;

@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 
+#include "base/ascii.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "core/spec/spec_set.h"
@@ -19,7 +20,7 @@ static uint64_t take_word(struct str *text)
     size_t end = start;
     uint64_t hash = 0;
     for (; end < text->len && isalpha((unsigned char)text->ptr[end]); end++) {
-        hash = hash * 131 + (uint64_t)tolower((unsigned char)text->ptr[end]);
+        hash = hash * 131 + (uint64_t)ascii_lower(text->ptr[end]);
     }
     *text = (struct str){ text->ptr + end, text->len - end };
     return hash;

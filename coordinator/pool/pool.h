@@ -98,12 +98,12 @@ struct pool {
     uint32_t ended;              /* jobs that have */
     char *last_words;            /* why the newest of them ended; NULL: none did */
     /* not recorded: */
+    unsigned features;      /* enum pool_feature, from its program's last response */
     bool unused;            /* set by the caller: no sweep file defines it any more */
     bool is_frozen;         /* … no command is there to make its calls */
     bool is_unattended;     /* … nobody is there to restart it after it has stopped */
     uint64_t group;         /* … it serves the needs of this group */
     bool busy;              /* a call is out … */
-    unsigned features;      /* enum pool_feature, from its program's last response */
     bool proven;            /* one of its agents came */
     bool refused;           /* the last failure was an error of `ask` */
     unsigned fails;         /* in a row */

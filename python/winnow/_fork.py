@@ -73,8 +73,10 @@ def limit_threads(variables: dict[str, str]) -> None:
     """Applies those that the user has not set, also to libraries that have read them already."""
     for name in variables.keys() - os.environ.keys():
         os.environ[name] = variables[name]
-        pattern, setters = _THREAD_SETTERS.get(name, (None, []))
-        for library in _loaded(pattern) if pattern else ():
+        if name not in _THREAD_SETTERS:
+            continue
+        pattern, setters = _THREAD_SETTERS[name]
+        for library in _loaded(pattern):
             for setter in setters:
                 if hasattr(library, setter):
                     library[setter](int(variables[name]))

@@ -75,10 +75,10 @@ struct o_trial {
     uint64_t ended_at;         /* number of the record of its newest attempt's end */
     bool blames;               /* … which failed as if it was the agent's fault */
     uint32_t moves;
-    uint32_t failed_runs; /* when it last got a value */
 
-    uint64_t gpu_mask;   /* of its newest attempt */
-    uint32_t moves_from; /* the agent that its next attempt moves from; 0: none */
+    uint64_t gpu_mask;    /* of its newest attempt */
+    uint32_t moves_from;  /* the agent that its next attempt moves from; 0: none */
+    uint32_t failed_runs; /* when it last got a value */
     double value;
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */

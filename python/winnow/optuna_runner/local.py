@@ -74,6 +74,8 @@ class LocalTrials:
 
     def _run_in_worker(self, trials: SeparateTrials, names: set[str]) -> int:
         """The agent does not see a worker's writes. `names` reveal most of native code's."""
+        before = _modified_times(names)
+
         def add_written(result: dict[str, Any]) -> None:
             tracked = installed_files()
             native = {path for path, _ in _modified_times(names) - before} - tracked.appended
@@ -81,7 +83,6 @@ class LocalTrials:
             self._driver.open_files.flush()
 
         self._restore_generators()
-        before = _modified_times(names)
         return trials.run(add_written)
 
     @contextlib.contextmanager

@@ -60,7 +60,7 @@ class SeparateTrials:
             traceback.print_exception(type(error), error, user_traceback(error))
             agent.exit_now(1)
 
-    def run(self, check: Callable[[dict[str, Any]], None]) -> int:
+    def run(self, check: Callable[[dict[str, Any]], object]) -> int:
         """Returns the exit status. `check` may add to the result."""
         files, tracked, index = self._files, self._script_files, int(os.environ["WINNOW_TRIAL"])
         files.wait_for_callbacks(index)

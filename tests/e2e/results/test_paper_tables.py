@@ -83,7 +83,6 @@ def lora(lab):
     assert "CoLA (MCC)" in by_task and "MNLI (Acc)" in by_task, by_task
 
 
-
 def domainbed(lab):
     matrix = {"algorithm": "[erm, irm]", "dataset": "[pacs, vlcs]", "test_env": "[0, 1]"}
     runs = run(lab, matrix, rates=(1, 2), section="{over: [test_env], average: true, "
@@ -221,6 +220,6 @@ def diverged_seeds(lab):
 
 
 main(lora, domainbed, corl, wanda, pytorch_cifar, gcn, td3, patchtst, lightgcn, ft_transformer,
-          figures, editing_the_section_runs_nothing, diverged_seeds)
+     figures, editing_the_section_runs_nothing, diverged_seeds)
 for directory in sys.argv[1:]:
     Path(directory, "tables.tex").write_text("\n\\bigskip\n\n".join(SAVED))
