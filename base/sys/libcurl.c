@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* libcurl.c – loads libcurl with dlopen, and finds the system's CA bundle. */
+/* libcurl.c – loads libcurl with dlopen, and sets up its requests. */
 #include "base/sys/libcurl.h"
 
 #include <assert.h>
 #include <dlfcn.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "base/sys/environ.h"
 
 #define LIBRARY "libcurl.so.4"
 /* CURLOPT_PROTOCOLS_STR and CURLOPT_REDIR_PROTOCOLS_STR, since 7.85, … */
@@ -39,7 +41,9 @@ enum err_code libcurl_load(struct libcurl *out, struct err *err)
     return ERR_OK;
 }
 
-const char *libcurl_authorities(const struct libcurl *lib)
+/* This system's CA bundle if the library's default path does not exist, as with a
+ * library built for another distribution; NULL if the default is right. */
+static const char *system_authorities(const struct libcurl *lib)
 {
     static const char *const files[] = {
         "/etc/ssl/certs/ca-certificates.crt", /* Debian, Arch, Alpine */
@@ -59,7 +63,22 @@ const char *libcurl_authorities(const struct libcurl *lib)
     return NULL;
 }
 
-bool libcurl_allow_only_http(const struct libcurl *lib, CURL *curl)
+/* The program curl reads CURL_CA_BUNDLE and SSL_CERT_*; the library does not. */
+static void set_authorities(const struct libcurl *lib, CURL *curl, const char *file)
+{
+    file = file != NULL ? file : environ_nonempty("CURL_CA_BUNDLE");
+    if (file == NULL && environ_nonempty("SSL_CERT_DIR") != NULL) {
+        lib->set(curl, CURLOPT_CAPATH, environ_nonempty("SSL_CERT_DIR"));
+        lib->set(curl, CURLOPT_PROXY_CAPATH, environ_nonempty("SSL_CERT_DIR"));
+    }
+    file = file != NULL ? file : environ_nonempty("SSL_CERT_FILE");
+    file = file != NULL ? file : system_authorities(lib);
+    if (file != NULL) {
+        lib->set(curl, CURLOPT_CAINFO, file);
+    }
+}
+
+static bool allow_only_http(const struct libcurl *lib, CURL *curl)
 {
     static const char schemes[] = "http,https";
     const long old = CURLPROTO_HTTP | CURLPROTO_HTTPS;
@@ -67,4 +86,12 @@ bool libcurl_allow_only_http(const struct libcurl *lib, CURL *curl)
             || lib->set(curl, OPT_OLD_SCHEMES, old) == CURLE_OK)
            && (lib->set(curl, OPT_REDIR_SCHEMES, schemes) == CURLE_OK
                || lib->set(curl, OPT_OLD_REDIR_SCHEMES, old) == CURLE_OK);
+}
+
+bool libcurl_prepare(const struct libcurl *lib, CURL *curl, const char *authorities)
+{
+    lib->set(curl, CURLOPT_USERAGENT, "winnow");
+    lib->set(curl, CURLOPT_NOSIGNAL, 1L);
+    set_authorities(lib, curl, authorities);
+    return allow_only_http(lib, curl);
 }

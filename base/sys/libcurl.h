@@ -40,11 +40,9 @@ struct libcurl {
 /* It stays loaded. ERR_INVALID: it is missing; the message names the package. */
 enum err_code libcurl_load(struct libcurl *out, struct err *err) MUST_USE;
 
-/* This system's CA bundle if the library's default path does not exist, as with a
- * library built for another distribution; NULL if the default is right. */
-const char *libcurl_authorities(const struct libcurl *lib);
-
-/* Restricts the request and its redirects to HTTP and HTTPS; false if that fails. */
-bool libcurl_allow_only_http(const struct libcurl *lib, CURL *curl);
+/* Sets the options that all requests share. `authorities` is a CA bundle, or NULL for
+ * the one that curl would use. Returns false if the request and its redirects cannot be
+ * restricted to HTTP and HTTPS. */
+bool libcurl_prepare(const struct libcurl *lib, CURL *curl, const char *authorities);
 
 #endif

@@ -80,26 +80,14 @@ static void set_credentials(const struct libcurl *lib, CURL *curl)
     }
 }
 
-/* The program curl reads CURL_CA_BUNDLE and SSL_CERT_*; the library does not. */
-static void set_tls(const struct libcurl *lib, CURL *curl)
+static bool prepare(const struct libcurl *lib, CURL *curl)
 {
-    const char *insecure = environ_nonempty("MLFLOW_TRACKING_INSECURE_TLS");
-    const char *file = environ_nonempty("MLFLOW_TRACKING_SERVER_CERT_PATH");
-    if (insecure != NULL && strcmp(insecure, "true") == 0) {
+    if (strcmp(environ_or("MLFLOW_TRACKING_INSECURE_TLS", ""), "true") == 0) {
         lib->set(curl, CURLOPT_SSL_VERIFYPEER, 0L);
         lib->set(curl, CURLOPT_SSL_VERIFYHOST, 0L);
-        return;
     }
-    file = file != NULL ? file : environ_nonempty("CURL_CA_BUNDLE");
-    if (file == NULL && environ_nonempty("SSL_CERT_DIR") != NULL) {
-        lib->set(curl, CURLOPT_CAPATH, environ_nonempty("SSL_CERT_DIR"));
-        lib->set(curl, CURLOPT_PROXY_CAPATH, environ_nonempty("SSL_CERT_DIR"));
-    }
-    file = file != NULL ? file : environ_nonempty("SSL_CERT_FILE");
-    file = file != NULL ? file : libcurl_authorities(lib);
-    if (file != NULL) {
-        lib->set(curl, CURLOPT_CAINFO, file);
-    }
+    return libcurl_prepare(lib, curl,
+                           environ_nonempty("MLFLOW_TRACKING_SERVER_CERT_PATH"));
 }
 
 /* ---- sending ---- */
@@ -130,7 +118,6 @@ static void set_options(const struct rest *rest,
     CURL *curl = transfer->curl;
     AUTO_FREE char *url = mem_printf("%s%s", rest->url, request->path);
     lib->set(curl, CURLOPT_URL, url);
-    lib->set(curl, CURLOPT_USERAGENT, "winnow");
     lib->set(curl, CURLOPT_FOLLOWLOCATION, 1L);
     lib->set(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
     lib->set(curl, CURLOPT_ACCEPT_ENCODING, "");
@@ -143,7 +130,6 @@ static void set_options(const struct rest *rest,
     lib->set(curl, CURLOPT_WRITEFUNCTION, on_write);
     lib->set(curl, CURLOPT_WRITEDATA, transfer);
     set_credentials(lib, curl);
-    set_tls(lib, curl);
     if (request->body != NULL) {
         lib->set(curl, CURLOPT_HTTPHEADER, rest->json_header);
         lib->set(curl, CURLOPT_POSTFIELDS, request->body);
@@ -177,8 +163,7 @@ static enum err_code start_transfer(struct rest *rest,
         transfer->fd = fsx_fd_take(&fd);
         set_options(rest, transfer, request);
     }
-    bool started = transfer->curl != NULL
-                   && libcurl_allow_only_http(&rest->lib, transfer->curl)
+    bool started = transfer->curl != NULL && prepare(&rest->lib, transfer->curl)
                    && rest->lib.multi_add(rest->multi, transfer->curl) == CURLM_OK;
     return started ? ERR_OK : err_set(err, ERR_INTERNAL, "cannot initialise libcurl");
 }

@@ -51,7 +51,7 @@ enum err_code webhook_post(const char *url,
     }
     /* NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): it is loaded */
     CURL *curl = lib.init();
-    if (curl == NULL || !libcurl_allow_only_http(&lib, curl)) {
+    if (curl == NULL || !libcurl_prepare(&lib, curl, NULL)) {
         lib.cleanup(curl);
         return err_set(err, ERR_INVALID, "cannot initialize libcurl");
     }
@@ -65,12 +65,6 @@ enum err_code webhook_post(const char *url,
     lib.set(curl, CURLOPT_FOLLOWLOCATION, 1L);
     lib.set(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
     lib.set(curl, CURLOPT_POSTREDIR, (long)CURL_REDIR_POST_ALL);
-    lib.set(curl, CURLOPT_USERAGENT, "winnow");
-    const char *authorities = libcurl_authorities(&lib);
-    if (authorities != NULL) {
-        lib.set(curl, CURLOPT_CAINFO, authorities);
-    }
-    lib.set(curl, CURLOPT_NOSIGNAL, 1L);
     lib.set(curl, CURLOPT_TIMEOUT_MS, (long)limit_ms);
     lib.set(curl, CURLOPT_ERRORBUFFER, words);
     lib.set(curl, CURLOPT_WRITEFUNCTION, drop);

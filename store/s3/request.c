@@ -246,20 +246,12 @@ static void set_access(const struct bucket_connection *connection,
                        const struct bucket_access *access)
 {
     AUTO_FREE char *sign = mem_printf("aws:amz:%s:s3", access->region);
-    const char *authorities = access->authorities != NULL
-                                  ? access->authorities
-                                  : libcurl_authorities(&connection->lib);
     connection->lib.set(connection->curl, CURLOPT_AWS_SIGV4, sign);
     connection->lib.set(connection->curl, CURLOPT_USERNAME,
                         connection->credentials.key);
     connection->lib.set(connection->curl, CURLOPT_PASSWORD,
                         connection->credentials.secret);
-    if (authorities != NULL) {
-        connection->lib.set(connection->curl, CURLOPT_CAINFO, authorities);
-    }
-    (void)libcurl_allow_only_http(&connection->lib, connection->curl);
-    connection->lib.set(connection->curl, CURLOPT_USERAGENT, "winnow");
-    connection->lib.set(connection->curl, CURLOPT_NOSIGNAL, 1L);
+    (void)libcurl_prepare(&connection->lib, connection->curl, access->authorities);
 }
 
 static void set_body(const struct bucket_connection *connection,

@@ -4,6 +4,8 @@ again and holds nothing up; a restart tells nothing twice."""
 
 import http.server
 import json
+import ssl
+import subprocess
 import threading
 import urllib.request
 
@@ -13,7 +15,7 @@ from lab import equal, grid, main, wait_for
 class Hook:
     """A web server on loopback that keeps what it is told."""
 
-    def __init__(self, *answers):
+    def __init__(self, *answers, tls=None):
         self.got = []
         self.answers = list(answers)  # then 200
         hook = self
@@ -32,6 +34,8 @@ class Hook:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
         self.url = f"http://127.0.0.1:{self.server.server_port}"
         self.location = self.url
@@ -67,6 +71,20 @@ def a_url(lab):
         x=5, y=5)
     equal(hook.events()[-1], "paused")
     assert "trials all failed" in hook.got[-1][2]["cause"], hook.got[-1]
+
+
+def a_private_certificate(lab):
+    subprocess.run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=lab -keyout key.pem "
+                   "-addext subjectAltName=IP:127.0.0.1 -out lab.pem".split(),
+                   cwd=lab.folder, check=True, capture_output=True)
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(lab.path("lab.pem"), lab.path("key.pem"))
+    for name in ("SSL_CERT_FILE", "CURL_CA_BUNDLE"):
+        hook = Hook(tls=tls)
+        lab.env.update({"SSL_CERT_FILE": "", "CURL_CA_BUNDLE": "", "no_proxy": "127.0.0.1",
+                        name: lab.path("lab.pem")})
+        run(lab, f"{{url: 'https://127.0.0.1:{hook.server.server_port}'}}", name=name)
+        equal(hook.events(), ["finished"])
 
 
 def variables_of_the_coordinator(lab):
@@ -168,4 +186,4 @@ def of_others(lab):
 
 
 main(a_command, a_url, variables_of_the_coordinator, again_until_it_works, beside_a_coordinator,
-     only_the_web, models, wrong_files, of_others)
+     a_private_certificate, only_the_web, models, wrong_files, of_others)
