@@ -3,13 +3,29 @@
 #include "cli/best_command.h"
 
 #include "base/json_reader.h"
+#include "base/sys/fsx.h"
 #include "cli/io/option_readers.h"
 #include "cli/tables/matrix_report.h"
 #include "client/init/init.h"
 #include "client/project/shell_environment.h"
 
+/* Whether the current directory is this one of a project, in whichever checkout. */
+static bool is_in_workdir(const char *workdir)
+{
+    AUTO_FREE char *here = NULL;
+    AUTO_FREE char *end = mem_printf("/%s", workdir);
+    return !fsx_is_dir(workdir) && fsx_real_path(".", &here, NULL) == ERR_OK
+           && str_ends(str_from(here), str_from(end));
+}
+
 static void adapt(const struct opts *opts, enum output_format format, json_t *trial)
 {
+    json_t *inner = json_object_get(trial, "in_workdir");
+    if (inner != NULL && format == OUTPUT_TABLE && !opt_given(opts, OPT_SOURCE)
+        && is_in_workdir(json_text(inner, "path"))) {
+        IGNORE_ERR(json_object_update_existing(trial, inner), "both are objects");
+    }
+    json_object_del(trial, "in_workdir");
     if (format == OUTPUT_CSV || format == OUTPUT_TSV) {
         json_object_del(trial, "command");
         json_object_del(trial, "no_command");

@@ -134,41 +134,82 @@ static void add_variables(struct line *line)
     }
 }
 
-/* Returns the copy's path. It lies beside the original, so relative includes work. */
-static char *put_fetch_config(json_t *trial, const struct sweep_spec *spec)
+/* The copy lies beside the original, so relative includes work. Owned. */
+static char *config_copy_path(const json_t *trial, const char *path)
 {
-    const char *id = json_text(trial, "run_id");
-    const char *path = spec->config->path;
     const char *name = text_base_name(path);
-    char *copy = mem_printf("%.*s%.8s-%s", (int)(name - path), path, id, name);
-    AUTO_STRBUF struct strbuf fetch = STRBUF_INIT(JSON_BYTES_MAX);
-    strbuf_addf(&fetch, "winnow artifacts %s ", id);
-    add_quoted(&fetch, "config/", name);
-    add_quoted(&fetch, " --to - >",
-               path[0] == '/' ? "" : text_or(spec->project.workdir, "."));
-    add_quoted(&fetch, "/", copy);
-    json_put_str(trial, "fetch_config", strbuf_cstr(&fetch));
-    return copy;
+    return mem_printf("%.*s%.8s-%s", (int)(name - path), path,
+                      json_text(trial, "run_id"), name);
 }
 
-static void print_line(struct line *line, const struct argv *argv, struct strbuf *out)
+static void put_fetch_config(json_t *owner,
+                             const struct line *line,
+                             const char *workdir,
+                             const char *copy)
 {
+    AUTO_STRBUF struct strbuf fetch = STRBUF_INIT(JSON_BYTES_MAX);
+    if (line->spec->config == NULL) {
+        return;
+    }
+    const char *path = line->spec->config->path;
+    strbuf_addf(&fetch, "winnow artifacts %s ", line->setting.run_id);
+    add_quoted(&fetch, "config/", text_base_name(path));
+    add_quoted(&fetch, " --to - >", path[0] == '/' ? "" : text_or(workdir, "."));
+    add_quoted(&fetch, "/", copy);
+    json_put_str(owner, "fetch_config", strbuf_cstr(&fetch));
+}
+
+/* `workdir` is where the command changes to, or NULL. */
+static void
+put_text(json_t *owner, struct line *line, const struct argv *argv, const char *workdir)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     line->files = STRBUF_INIT(JSON_BYTES_MAX);
     line->words = STRBUF_INIT(JSON_BYTES_MAX);
     add_variables(line);
     for (size_t i = 0; i < argv->len; i++) {
         add_word(line, i > 0 ? " " : "", argv->words[i]);
     }
-    if (line->spec->project.workdir != NULL) {
-        add_quoted(out, "cd ", line->spec->project.workdir);
-        strbuf_adds(out, " && ");
+    if (workdir != NULL) {
+        add_quoted(&text, "cd ", workdir);
+        strbuf_adds(&text, " && ");
     }
     if (strstr(strbuf_cstr(&line->words), line->dir) != NULL) {
-        strbuf_addf(out, "mkdir -p %s && ", line->dir);
+        strbuf_addf(&text, "mkdir -p %s && ", line->dir);
     }
-    strbuf_addf(out, "%s%s", strbuf_cstr(&line->files), strbuf_cstr(&line->words));
+    strbuf_addf(&text, "%s%s", strbuf_cstr(&line->files), strbuf_cstr(&line->words));
+    json_put_str(owner, "command", strbuf_cstr(&text));
     strbuf_fini(&line->files);
     strbuf_fini(&line->words);
+}
+
+/* The commands for the project's top, and in `in_workdir` for where the trials start.
+ */
+static void put_variants(json_t *trial,
+                         struct line *line,
+                         const struct argv *argv,
+                         const char *config)
+{
+    const struct sweep_spec *spec = line->spec;
+    const char *workdir = spec->project.workdir;
+    put_fetch_config(trial, line, workdir, config);
+    if (spec->config != NULL && spec->project.needs_copy) {
+        json_t *in_copy = json_pack("{ss}", "config", spec->config->path);
+        put_text(in_copy, line, argv, workdir);
+        json_put(trial, "in_copy", in_copy);
+        json_put(trial, "no_command",
+                 json_sprintf("the program reads '%s' itself; `winnow best --source "
+                              "DIR` copies the project with the best values",
+                              spec->config->path));
+        return;
+    }
+    put_text(trial, line, argv, workdir);
+    if (workdir != NULL) {
+        json_t *in_workdir = json_pack("{ss}", "path", workdir);
+        put_fetch_config(in_workdir, line, NULL, config);
+        put_text(in_workdir, line, argv, NULL);
+        json_put(trial, "in_workdir", in_workdir);
+    }
 }
 
 static enum err_code put_line(json_t *trial,
@@ -196,7 +237,7 @@ static enum err_code put_line(json_t *trial,
     AUTO_FREE char *dir = mem_printf("trial-%.8s", json_text(trial, "run_id"));
     AUTO_FREE char *json = fsx_path_join(dir, "args.json");
     AUTO_FREE char *config =
-        spec->config != NULL ? put_fetch_config(trial, spec) : NULL;
+        spec->config != NULL ? config_copy_path(trial, spec->config->path) : NULL;
     bool in_copy = config != NULL && spec->project.needs_copy;
     struct line line = { .spec = spec, .x = x, .dir = dir };
     line.setting =
@@ -215,18 +256,7 @@ static enum err_code put_line(json_t *trial,
         != ERR_OK) {
         return err->code;
     }
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-    print_line(&line, &argv, &text);
-    json_t *owner = trial;
-    if (in_copy) {
-        owner = json_pack("{ss}", "config", spec->config->path);
-        json_put(trial, "in_copy", owner);
-        json_put(trial, "no_command",
-                 json_sprintf("the program reads '%s' itself; `winnow best --source "
-                              "DIR` copies the project with the best values",
-                              spec->config->path));
-    }
-    json_put_str(owner, "command", strbuf_cstr(&text));
+    put_variants(trial, &line, &argv, config);
     return ERR_OK;
 }
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from lab import equal, main
+from lab import WINNOW, equal, main
 
 PYTHON = sys.executable
 
@@ -48,6 +48,9 @@ print("loss=" + os.environ["WINNOW_PARAM_LR"])
     sweep(lab, PYTHON + " t.py {text} {seed} {data} {artifacts}",
           "project: {workdir: a b}\ninputs: {data: data.txt}")
     repeats(lab, "--command")
+    inside = subprocess.check_output([WINNOW, "best", "--command"], cwd=lab.path("a b"),
+                                     env=lab.env, text=True)
+    equal("cd 'a b' && " + inside, lab.winnow("best", "--command").out)
     lab.winnow("edit", "last", "--set", "space.lr={float: [2, 3]}")
     assert "command" in lab.json("show", "last/0")
     assert "command" not in lab.winnow("show", "last/0", "-o", "csv").out
