@@ -6,8 +6,10 @@
 
 #include "base/base.h"
 #include "base/json_reader.h"
+#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "cli/init_review.h"
+#include "cli/init_run.h"
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
 #include "cli/offer.h"
@@ -33,7 +35,8 @@ static bool init_has_from(char *const *words)
             return true;
         }
         bool has_value = strcmp(*words, "--force") != 0 && strcmp(*words, "--try") != 0
-                         && strcmp(*words, "--yes") != 0 && strchr(*words, '=') == NULL;
+                         && strcmp(*words, "--run") != 0 && strcmp(*words, "--yes") != 0
+                         && strchr(*words, '=') == NULL;
         words += has_value && words[1] != NULL;
     }
     return false;
@@ -100,7 +103,8 @@ static int init_from(const struct opts *raw)
 
 struct init {
     struct infer_input input;
-    bool force, yes;
+    bool force, yes, runs;
+    struct init_run run;
     bool has_output;
     const char *limit; /* of the trial; NULL: none */
     struct infer_result draft;
@@ -111,6 +115,7 @@ static void init_fini(struct init *init)
 {
     infer_result_fini(&init->draft);
     json_decref(init->reports);
+    vec_fini(&init->run.options);
     json_decref(init->input.outputs);
     json_decref(init->input.writes);
 }
@@ -119,8 +124,8 @@ static enum err_code
 read_option(struct init *init, struct str name, const char *value, struct err *err)
 {
     bool is_goal = str_eq_c(name, "--minimize") || str_eq_c(name, "--maximize");
-    if (!is_goal && !str_eq_c(name, "--timeout") && !str_eq_c(name, "-o")
-        && !str_eq_c(name, "--output")) {
+    if (!is_goal && !str_eq_c(name, "--timeout") && !str_eq_c(name, "--trials")
+        && !str_eq_c(name, "-o") && !str_eq_c(name, "--output")) {
         return err_set(err, ERR_USAGE,
                        "init: unknown option '%.*s', see winnow init --help",
                        STR_ARG(name));
@@ -139,6 +144,11 @@ read_option(struct init *init, struct str name, const char *value, struct err *e
         init->input.max = str_eq_c(name, "--maximize");
     } else if (str_eq_c(name, "--timeout")) {
         init->limit = value;
+    } else if (str_eq_c(name, "--trials")) {
+        struct opt_reader r = { .opts = &(struct opts){ .values[OPT_TRIALS] = value },
+                                .err = err };
+        opt_u32(&r, OPT_TRIALS, 1, &init->input.trials);
+        return r.code;
     } else {
         if (init->has_output) {
             output_say("--output is given more than once; only the last value is used");
@@ -159,7 +169,12 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
             words++;
             break;
         }
-        if (str_eq_c(word, "--force")) {
+        size_t taken = init_run_take_option(&init->run, words);
+        if (taken > 0) {
+            words += taken - 1;
+        } else if (str_eq_c(word, "--run")) {
+            init->runs = init->input.is_tried = true;
+        } else if (str_eq_c(word, "--force")) {
             init->force = true;
         } else if (str_eq_c(word, "--yes")) {
             init->yes = true;
@@ -190,14 +205,55 @@ static enum err_code read_words(struct init *init, char **words, struct err *err
         words[last] = NULL; /* it is appended anyway */
     }
     init->input.command = words;
-    if (strcmp(init->input.file, "-") != 0 && fsx_exists(init->input.file)
-        && !init->force) {
-        return err_set(err, ERR_EXISTS,
-                       "'%s' already exists: use -o FILE to write another file, or "
-                       "--force to replace it",
-                       init->input.file);
+    if (!init->runs && init->run.options.len > 0) {
+        return err_set(err, ERR_USAGE, "init: %s needs --run",
+                       init->run.options.ptr[0]);
+    }
+    if (init->runs && strcmp(init->input.file, "-") == 0) {
+        return err_set(err, ERR_USAGE, "init: --run needs a file, not -o -");
     }
     return ERR_OK;
+}
+
+/* By this comment, --run recognises its own file. Owned. */
+static char *title_of(const struct infer_input *input)
+{
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(YAML_BYTES_MAX);
+    if (input->metric != NULL) {
+        strbuf_adds(&words, input->max ? " --maximize " : " --minimize ");
+        shell_word_add(input->metric, " ", &words);
+    }
+    for (char *const *word = input->command; *word != NULL; word++) {
+        strbuf_addc(&words, ' ');
+        shell_word_add(*word, " ", &words);
+    }
+    return mem_printf("Made by `winnow init%s`.", strbuf_cstr(&words));
+}
+
+static enum err_code run_existing(struct init *init, struct err *err)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    const char *file = init->input.file;
+    if (!init->runs || fsx_read_text(file, &text, NULL) != ERR_OK
+        || !draft_has_title(strbuf_str(&text), init->input.title)) {
+        return err_set(err, ERR_EXISTS,
+                       "'%s' already exists%s: use -o FILE to write another file, or "
+                       "--force to replace it",
+                       file, init->runs ? ", and is not from this command" : "");
+    }
+    if (init->input.trials > 0
+        && init_run_set_trials(&init->run, file, init->input.trials, err) != ERR_OK) {
+        return err->code;
+    }
+    output_say("running %s, which this command wrote earlier", file);
+    return init_run_exec(&init->run, file, err);
+}
+
+static void say_all(const json_t *sentences)
+{
+    for (size_t i = 0; i < json_array_size(sentences); i++) {
+        output_say("%s", json_string_value(json_array_get(sentences, i)));
+    }
 }
 
 static enum err_code redraft(struct init *init, struct err *err)
@@ -222,7 +278,8 @@ static enum err_code run_draft(struct init *init, struct err *err)
         AUTO_JSON json_t *report = NULL;
         size_t linked = count_writes(init, "linked");
         size_t refused = count_writes(init, "refused");
-        if (try_draft(init->draft.text, init->limit, init->input.writes, &report, err)
+        if (try_draft(init->draft.flat_text, init->limit, init->input.writes, &report,
+                      err)
             != ERR_OK) {
             return err->code;
         }
@@ -232,11 +289,13 @@ static enum err_code run_draft(struct init *init, struct err *err)
         }
         if (count_writes(init, "refused") == refused) {
             try_draft_show(report);
+            say_all(init->draft.notes);
             return err_set(err, ERR_STATE,
                            "the trial failed%s; fix the error above and try again, or "
-                           "omit --try to write the file untested",
+                           "omit %s to write the file untested",
                            init->draft.is_in_place ? ""
-                                                   : " in a copy of this directory");
+                                                   : " in a copy of this directory",
+                           init->runs ? "--run" : "--try");
         }
         if (count_writes(init, "linked") == linked) {
             init->input.isolation = ISOLATION_ALONE;
@@ -322,6 +381,16 @@ static enum err_code write_draft(const struct init *init, struct err *err)
     if (fsx_write_output(file, draft->text, strlen(draft->text), err) != ERR_OK) {
         return err->code;
     }
+    if (init->runs) {
+        output_say("wrote %s", file);
+        say_all(draft->checks);
+        return init->yes || json_array_size(draft->checks) == 0
+                   ? init_run_exec(&init->run, file, err)
+                   : err_set(err, ERR_STATE,
+                             "the sweep was not started: review the comments marked "
+                             "CHECK in %s, then repeat this command",
+                             file);
+    }
     const json_t *objective = json_object_iter_value(json_object_iter(draft->metrics));
     bool is_seen = json_int(objective, "count") > 0;
     bool marked = strstr(draft->text, DRAFT_CHECK) != NULL;
@@ -338,9 +407,15 @@ static enum err_code init_command(char **words, struct err *err)
     if (read_words(&init, words, err) != ERR_OK) {
         return err->code;
     }
+    AUTO_FREE char *title = title_of(&init.input);
+    init.input.title = title;
+    if (strcmp(init.input.file, "-") != 0 && fsx_exists(init.input.file)
+        && !init.force) {
+        return run_existing(&init, err);
+    }
     init.input.outputs = json_object();
     init.input.has_gpu = offer_count_gpus() > 0;
-    init.input.is_reviewed = !init.yes && prompt_is_typed();
+    init.input.is_reviewed = !init.yes && !init.runs && prompt_is_typed();
     /* Only a trial in a copy shows what copies would share. */
     init.input.isolation = init.input.is_tried ? ISOLATION_COPIES : ISOLATION_AUTO;
     if (infer_sweep_file(init.input, output_say, &init.draft, err) != ERR_OK
@@ -374,6 +449,8 @@ const struct verb cli_init = {
             "Values given in COMMAND replace the defaults. COMMAND can also be an MLproject\n"
             "file, or a directory that contains one, followed by an entry point. Typed at\n"
             "a prompt, it shows the objective and the settings for you to confirm or change.\n\n"
+            "If COMMAND has ranges (1e-4..1e-2) or lists (adam,sgd), only those are searched.\n"
+            "Write 'choice(a,b)' for a list where the program could take a,b as one value.\n\n"
             "With --from instead of COMMAND, it writes a follow-up to SWEEP. Ranges are\n"
             "widened where the best value is on a bound and narrowed where the results allow.\n"
             "Parameters without effect are fixed, and the best trial becomes the initial\n"
@@ -384,10 +461,14 @@ const struct verb cli_init = {
             "  --minimize METRIC      the objective, if lower is better\n"
             "  --maximize METRIC      the objective, if higher is better\n"
             "  --try                  run the program in a copy, to see what it reports\n"
+            "  --run                  try the program, write the file and run it, or resume it;\n"
+            "                         takes the options of `winnow run`\n"
+            "  --trials N             number of trials (default 60, or a whole grid)\n"
             "  --timeout TIME         with --try: time limit of the first run\n"
             "  --from SWEEP           follow up on SWEEP; accepts --home, --connect and --key\n"
             "  --name NAME            with --from: name of the new sweep (default SWEEP-2)\n",
     .example = "  winnow init python train.py --data digits\n"
+               "  winnow init --run python train.py --lr 1e-4..1e-2 --seed 1,2,3\n"
                "  winnow init --try --minimize 'CV score' python train.py\n"
                "  winnow init -o lab.yaml ./train\n"
                "  winnow init --from last -o next.yaml\n",

@@ -232,12 +232,15 @@ static size_t show_isolation(const struct review *review)
 
 static void show_cost(const struct review *review, const struct sweep_spec *spec)
 {
-    uint64_t trials = preview_count_trials(spec, preview_count_points(spec->space));
+    uint64_t cells = review->draft->cells;
+    struct point_count points = preview_count_points(spec->space);
+    points.len /= cells;
+    uint64_t trials = cells * preview_count_trials(spec, points);
+    uint64_t runs = trials * spec->repeats.most;
     uint64_t slots = offer_capacity_here(&spec->run.resources);
     slots = spec->run.parallel > 0 ? min_u64(slots, spec->run.parallel) : slots;
     int64_t each_ms = json_int(json_array_get(review->input.reports, 0), "ran_ms");
-    int64_t total_ms =
-        slots > 0 ? each_ms * (int64_t)((trials + slots - 1) / slots) : 0;
+    int64_t total_ms = slots > 0 ? each_ms * (int64_t)((runs + slots - 1) / slots) : 0;
     int64_t limit_ms = spec->budget.time_ms;
     bool is_cut_short = review->draft->is_cut_short;
     char span[NUM_TEXT_SIZE];
@@ -247,6 +250,9 @@ static void show_cost(const struct review *review, const struct sweep_spec *spec
                     (unsigned long long)trials);
     }
     strbuf_adds(&text, trials == 1 ? "trial" : "trials");
+    if (runs > trials) {
+        strbuf_addf(&text, " in %llu runs", (unsigned long long)runs);
+    }
     if (each_ms > 0) {
         times_format_span(each_ms, span);
         strbuf_addf(&text, " of %s%s", is_cut_short ? "at least " : "", span);
@@ -307,6 +313,10 @@ static void show(const struct review *review)
     room -= show_items(review, 0, metrics, METRICS_SHOWN);
     print_line(review, "Settings to search (? marks a guess)");
     show_items(review, metrics, json_array_size(review->items), room);
+    for (size_t i = 0; i < json_array_size(review->draft->notes); i++) {
+        print_line(&(struct review){ .shows_all = true }, "%s",
+                   json_string_value(json_array_get(review->draft->notes, i)));
+    }
     if (review->draft->spec != NULL) {
         show_cost(review, review->draft->spec);
     }
@@ -335,17 +345,23 @@ static struct str next_word(struct str *rest, char separator)
     return word;
 }
 
-/* Takes the rest of the line, unless that begins with another answer. */
+/* What an answer begins with. */
+#define ANSWER                                                                         \
+    "$|(trials|time) +\\d|(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ "  \
+    ",.]|$)"
+
+/* Takes the text up to the next answer. Spaces after `,` and `..` do not end it. */
 static const char *take_argument(struct review *review, struct str *rest)
 {
-    if (finds("^($|(trials|time) +\\d|"
-              "(\\d+|min|max|last|best|mean\\d+|all|alone|parallel)( +[^ ,.]|$))",
-              *rest)) {
+    struct pattern_match match = { .whole = *rest };
+    if (finds("^(" ANSWER ")", *rest)) {
         return NULL;
     }
-    const char *argument = keep(review, *rest);
-    *rest = STR_LIT("");
-    return argument;
+    if (json_object_get(review->metrics, keep(review, *rest)) == NULL) {
+        find("^.*?[^ ,.](?= +(" ANSWER "|\\d+,))", *rest, &match);
+    }
+    *rest = str_trim(str_sub(*rest, match.whole.len, SIZE_MAX));
+    return keep(review, match.whole);
 }
 
 /* The goal and the reading of one metric say nothing about another. */
@@ -477,7 +493,7 @@ static bool has_ticks(const struct review *review)
             return true;
         }
     }
-    return false;
+    return review->draft->has_ranges; /* they may be only seeds */
 }
 
 /* What must be answered before the draft can be accepted; NULL: nothing. */

@@ -107,6 +107,11 @@ static struct decision decide(struct writer *w, const struct setting *setting)
     decision.range = draft_keep(w->draft, "%s", strbuf_cstr(&range));
     if (setting->assigned != NULL) {
         decision.choice.kind = RANGE_HIDE;
+    } else if (setting->range != NULL
+               || (decision.choice.kind == RANGE_SEARCH
+                   && w->init->ranges.list.len > 0)) {
+        /* use_answer ticks what the user asked for. */
+        decision.choice = (struct range_choice){ .kind = RANGE_OFFER };
     } else if (decision.choice.kind == RANGE_SEARCH) {
         decision.choice.is_guess |= has_namesake(w, setting);
         if (setting->given && setting->form == FORM_SWITCH) {
@@ -127,13 +132,12 @@ static enum err_code use_answer(struct writer *w, size_t index, struct err *err)
     const json_t *answer = answer_for(w, setting);
     struct decision *decision = &w->decisions[index];
     AUTO_STRBUF struct strbuf range = STRBUF_INIT(YAML_BYTES_MAX);
-    if (answer == NULL || decision->choice.kind > RANGE_OFFER) {
+    const char *typed = text_or(json_string_value(answer), setting->range);
+    if ((answer == NULL && typed == NULL) || decision->choice.kind > RANGE_OFFER) {
         return ERR_OK;
     }
-    if (json_is_string(answer)) {
-        if (search_range_parse(setting, str_from(json_string_value(answer)), &range,
-                               err)
-            != ERR_OK) {
+    if (typed != NULL) {
+        if (search_range_parse(setting, str_from(typed), &range, err) != ERR_OK) {
             return err->code;
         }
         decision->range = draft_keep(w->draft, "%s", strbuf_cstr(&range));
@@ -210,7 +214,7 @@ static enum err_code decide_all(struct writer *w, struct err *err)
         w->decisions[i] = decide(w, &w->settings->list.ptr[i]);
     }
     size_t searched = count_searched(w);
-    if (searched == 0 && !w->init->input.is_reviewed) {
+    if (searched == 0 && !w->init->input.is_reviewed && w->init->ranges.list.len == 0) {
         search_given_numbers(w);
     }
     while (searched > SEARCHED_MAX && drop_one(w)) {
@@ -222,51 +226,6 @@ static enum err_code decide_all(struct writer *w, struct err *err)
         }
     }
     return ERR_OK;
-}
-
-/* ---- the seed ---- */
-
-/* Of several, only a plain `seed` is known to be the main one. */
-static struct setting *find_seed(const struct settings *settings)
-{
-    struct setting *found = NULL;
-    size_t count = 0;
-    for (size_t i = 0; i < settings->list.len; i++) {
-        struct setting *setting = &settings->list.ptr[i];
-        if (str_eq_nocase_c(str_from(setting->flag + strspn(setting->flag, "-")),
-                            "seed")) {
-            return setting;
-        }
-        if (meaning_has_name(
-                setting,
-                "seed random_seed manual_seed rng_seed random_state seed_everything")) {
-            found = setting;
-            count++;
-        }
-    }
-    return count == 1 ? found : NULL;
-}
-
-void command_draft_seed(struct inference *init)
-{
-    struct setting *seed = find_seed(&init->settings);
-    int64_t value = 0;
-    /* With None or -1, the program varies its seed itself. */
-    if (seed == NULL || num_parse_i64(str_from(seed->default_value), &value) != ERR_OK
-        || value < 0 || value > INT32_MAX) {
-        return;
-    }
-    bool takes_any_integer = (seed->type == SETTING_INT || seed->type == SETTING_ANY)
-                             && !seed->many && !seed->appends && seed->choices_len == 0;
-    bool has_route = seed->form == FORM_ENTRY
-                         ? seed->key != NULL
-                         : seed->form != FORM_POSITIONAL || seed->given;
-    if (takes_any_integer && has_route && seed->excluded == NULL) {
-        seed->assigned = "{seed}";
-        draft_add_key(&init->draft, "repeats",
-                      draft_keep(&init->draft, "{seeds: [%d]}", (int)value),
-                      "the seed of all trials; `winnow confirm` tries others");
-    }
 }
 
 /* ---- parameters ---- */
@@ -317,9 +276,18 @@ static const char *add_param(struct writer *w,
     char *AUTO_FREE name = param_name(setting, suffix);
     struct strbuf AUTO_STRBUF value = STRBUF_INIT(YAML_BYTES_MAX);
     default_guess_add(range, default_value, &value);
-    return draft_keep(w->draft, "{%s}",
-                      draft_add_param(w->draft, str_from(name), strbuf_cstr(&value),
-                                      note_of(w, setting)));
+    const char *chosen = draft_add_param(w->draft, str_from(name), strbuf_cstr(&value),
+                                         note_of(w, setting));
+    struct pattern_match list;
+    if (!find("^\\{choice: (?<items>.*)\\}$", str_from(range), &list)
+        || setting->range == NULL) {
+        w->init->needs_sampler = true;
+    } else if (setting->is_axis) {
+        w->draft->space.ptr[w->draft->space.len - 1].axis =
+            draft_keep(w->draft, "%.*s", STR_ARG(list.groups[0]));
+    }
+    observed_delivery(w->init, setting, chosen);
+    return draft_keep(w->draft, "{%s}", chosen);
 }
 
 /* ---- arguments ---- */
@@ -465,6 +433,11 @@ static bool write_changed(struct writer *w, size_t index, const char *typed)
         return false;
     }
     const char *why = write_searched(w, setting, spelling, decision);
+    if (why != NULL && setting->range != NULL) {
+        vec_push(&w->draft->command_notes,
+                 draft_keep(w->draft, DRAFT_CHECK "%s is not searched: %s.",
+                            setting->flag, why));
+    }
     if (why != NULL) {
         decision->choice = (struct range_choice){ .kind = RANGE_SKIP, .why = why };
     }
@@ -714,7 +687,7 @@ write_draft(struct inference *init, bool has_command, struct err *err)
     } else {
         write_added(&writer, PLACE_OPTIONS);
     }
-    if (init->input.is_reviewed) {
+    if (init->input.is_reviewed && init->ranges.list.len == 0) {
         hold_one_setting(&writer);
     }
     list_settings(&writer);

@@ -302,6 +302,33 @@ static void print_rows(const struct draft_row *rows,
 
 /* ---- the file ---- */
 
+bool draft_has_title(struct str text, const char *title)
+{
+    AUTO_STRBUF struct strbuf comment = STRBUF_INIT(YAML_BYTES_MAX);
+    print_comment(str_from(title), &comment);
+    return str_starts(text, strbuf_str(&comment));
+}
+
+void draft_make_matrix(struct draft *draft)
+{
+    AUTO_STRBUF struct strbuf axes = STRBUF_INIT(YAML_BYTES_MAX);
+    size_t kept = 0;
+    for (size_t i = 0; i < draft->space.len; i++) {
+        struct draft_row row = draft->space.ptr[i];
+        if (row.axis == NULL) {
+            draft->space.ptr[kept++] = row;
+        } else {
+            strbuf_addf(&axes, "%s%s: %s", axes.len > 0 ? ", " : "", row.name,
+                        row.axis);
+        }
+    }
+    draft->space.len = kept;
+    if (axes.len > 0) {
+        draft_add_key(draft, "matrix", draft_keep(draft, "{%s}", strbuf_cstr(&axes)),
+                      "each gets its own sweep and best trial");
+    }
+}
+
 void draft_print(const struct draft *draft, struct strbuf *out)
 {
     for (size_t i = 0; i < draft->title.len; i++) {
@@ -326,8 +353,10 @@ void draft_print(const struct draft *draft, struct strbuf *out)
         spec_print_text(draft->metric, out);
         strbuf_addf(out, ", goal: %s, read: %s}\n\n", draft->goal, draft->read);
     }
-    strbuf_adds(out, draft->space.len > 0 ? "space:\n" : "space: open\n");
-    print_rows(draft->space.ptr, draft->space.len, "  ", out);
-    strbuf_addc(out, '\n');
+    if (draft->space.len > 0 || !draft->is_fixed) {
+        strbuf_adds(out, draft->space.len > 0 ? "space:\n" : "space: open\n");
+        print_rows(draft->space.ptr, draft->space.len, "  ", out);
+        strbuf_addc(out, '\n');
+    }
     print_rows(draft->after_space.ptr, draft->after_space.len, "", out);
 }

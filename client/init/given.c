@@ -47,6 +47,7 @@ static struct setting *name_setting(struct reader *r, char *const *words)
                  : has_equals       ? FORM_JOINED
                  : takes_next       ? FORM_APART
                                     : FORM_SWITCH;
+    fresh.is_undeclared = true;
     return settings_add(r->settings, &fresh);
 }
 

@@ -3,9 +3,9 @@
  * source, or its MLproject file. */
 #include "client/init/init.h"
 
+#include <stdarg.h>
 #include <strings.h>
 
-#include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "client/init/internal.h"
 #include "core/spec/sweep_spec.h"
@@ -20,7 +20,19 @@ static void init_fini(struct inference *init)
     json_decref(init->facts);
     strbuf_fini(&init->mlproject);
     vec_fini(&init->given.list);
+    vec_fini(&init->ranges.list);
+    vec_fini(&init->ranges.words);
     vec_fini(&init->metrics);
+}
+
+void inference_note(struct inference *init, const char *format, ...)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    va_list args;
+    va_start(args, format);
+    strbuf_addv(&text, format, args);
+    va_end(args);
+    json_push(init->result->notes, json_utf8(strbuf_cstr(&text)));
 }
 
 /* ---- programs ---- */
@@ -99,6 +111,9 @@ static enum err_code check_searched(struct inference *init, struct err *err)
     if (init->mlproject.len > 0 && init->draft.space.len > 0) {
         return ERR_OK; /* it may have only parameters to fill in */
     }
+    if (init->ranges.list.len > 0) {
+        return ERR_OK;
+    }
     if (init->imports_dynamically && init->input.is_tried
         && init->input.reports == NULL) {
         return ERR_OK;
@@ -160,6 +175,8 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
+    wrapper_read(init);
+    command_ranges_sort(init);
     given_read(&init->program, &init->usage, &init->settings, &init->given);
     if (init->usage.command && init->given.commands == 0) {
         return err_set(
@@ -173,7 +190,9 @@ static enum err_code draft_program(struct inference *init, struct err *err)
         exclude_given(init);
     }
     constants_read(init);
-    if (init->input.is_reviewed && init->config == NULL && !init->is_hydra
+    if ((init->input.is_reviewed
+         || (init->ignores_arguments && init->ranges.list.len > 0))
+        && init->config == NULL && !init->is_hydra
         && !has_hyperparameter(&init->settings)) {
         config_draft_read(init, true);
     }
@@ -189,7 +208,10 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     observed_settings(init);
     frameworks_prepare(init);
     outputs_separate(init);
-    command_draft_seed(init);
+    if (command_ranges_assign(init, err) != ERR_OK) {
+        return err->code;
+    }
+    seed_draft(init);
     config_draft_write(init);
     name_sweep(init);
     return command_draft(init, err);
@@ -247,7 +269,8 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
     facts_describe(init);
     facts_find_uses(init);
     char *AUTO_FREE real = NULL;
-    if (fsx_real_path(directory, &real, err) != ERR_OK) {
+    if (command_ranges_assign(init, err) != ERR_OK
+        || fsx_real_path(directory, &real, err) != ERR_OK) {
         return err->code;
     }
     draft_set_name(&init->draft, strcmp(entry, "main") == 0 ? real : entry);
@@ -339,6 +362,37 @@ static const char *budget_text(struct inference *init)
                       : draft_keep(&init->draft, "{time: %s}", time);
 }
 
+/* The sampler, the pruner and the budget. */
+static void draft_search(struct inference *init, bool has_curve)
+{
+    struct draft *draft = &init->draft;
+    bool has_only_lists = init->ranges.list.len > 0 && !init->needs_sampler;
+    size_t tuned = 0;
+    for (size_t i = 0; i < draft->space.len; i++) {
+        const struct draft_row *row = &draft->space.ptr[i];
+        if (row->axis == NULL) {
+            tuned++;
+        } else {
+            inference_note(init,
+                           "Each %s gets its own sweep and best trial (a matrix).",
+                           row->name);
+        }
+    }
+    draft->is_fixed = has_only_lists && tuned == 0;
+    if (draft->is_fixed) {
+        return;
+    }
+    if (has_only_lists && init->input.trials == 0 && init->input.time_ms == 0) {
+        draft_add_key(draft, "search", "{sampler: grid}", "runs every combination");
+        inference_note(init, "Every combination runs to its end (a grid).");
+        return;
+    }
+    if (has_curve) {
+        draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
+    }
+    draft_add_key(draft, "budget", budget_text(init), "");
+}
+
 static void draft_rest(struct inference *init)
 {
     struct draft *draft = &init->draft;
@@ -354,23 +408,16 @@ static void draft_rest(struct inference *init)
         list_source_metrics(init);
     }
     const char *file = strcmp(init->input.file, "-") == 0 ? "FILE" : init->input.file;
-    AUTO_STRBUF struct strbuf typed = STRBUF_INIT(YAML_BYTES_MAX);
-    for (char *const *word = init->input.command; *word != NULL; word++) {
-        strbuf_addc(&typed, ' ');
-        shell_word_add(*word, " ", &typed);
+    if (init->input.title != NULL) {
+        vec_push(&draft->title, init->input.title);
     }
-    vec_push(&draft->title,
-             draft_keep(draft, "Made by `winnow init%s`.", strbuf_cstr(&typed)));
     vec_push(&draft->title, draft_keep(draft,
                                        "Check this file with `winnow plan %s`, and "
                                        "start the sweep with `winnow run %s`.",
                                        file, file));
     objective_draft(init);
     observed_experiment(init);
-    if (!has_no_curve) {
-        draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
-    }
-    draft_add_key(draft, "budget", budget_text(init), "");
+    draft_search(init, !has_no_curve);
     draft_run(init);
 }
 
@@ -387,8 +434,51 @@ static enum err_code draft_here(struct inference *init, struct err *err)
     return ERR_OK;
 }
 
-static enum err_code
-draft_file(struct inference *init, struct strbuf *text, struct err *err)
+static void list_checks(const char *const *notes, size_t len, json_t *checks)
+{
+    for (size_t i = 0; i < len; i++) {
+        if (strstr(notes[i], DRAFT_CHECK) != NULL) {
+            json_push(checks, json_utf8(notes[i]));
+        }
+    }
+}
+
+static enum err_code print_result(struct inference *init, struct err *err)
+{
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf flat = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
+    struct infer_result *result = init->result;
+    struct draft *draft = &init->draft;
+    draft_print(draft, &flat);
+    if (draft->is_fixed && draft->space.len > 0) {
+        strbuf_adds(&flat, "search: {sampler: grid}\n");
+    }
+    result->has_ranges = init->ranges.list.len > 0;
+    if ((draft->space.len > 0 || result->has_ranges)
+        && sweep_check_parse(strbuf_str(&flat), strbuf_str(&init->mlproject),
+                             &result->spec, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    result->cells = 1;
+    for (size_t i = 0; i < draft->space.len; i++) {
+        strbuf_addf(&names, "%s%s", i > 0 ? ", " : "", draft->space.ptr[i].name);
+        if (draft->space.ptr[i].axis != NULL) {
+            result->cells *= result->spec->space->params[i].items_len;
+        }
+    }
+    list_checks(draft->command_notes.ptr, draft->command_notes.len, result->checks);
+    list_checks(draft->objective_notes.ptr, draft->objective_notes.len, result->checks);
+    draft_make_matrix(draft);
+    draft_print(draft, &text);
+    result->flat_text = strbuf_take(&flat);
+    result->text = strbuf_take(&text);
+    result->searched = mem_strdup(names.len > 0 ? strbuf_cstr(&names) : "nothing");
+    return ERR_OK;
+}
+
+static enum err_code draft_file(struct inference *init, struct err *err)
 {
     char *const *words = init->program.words;
     if (finds("(?s)(?:^|[;&(\\n]) *cd .*python",
@@ -402,23 +492,23 @@ draft_file(struct inference *init, struct strbuf *text, struct err *err)
                    inference_command(init));
     }
     char *AUTO_FREE mlproject = find_mlproject(words[0]);
+    command_ranges_find(init, mlproject != NULL);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_here(init, err);
     if (code != ERR_OK || check_searched(init, err) != ERR_OK) {
         return err->code;
     }
     draft_rest(init);
-    draft_print(&init->draft, text);
-    return init->draft.space.len == 0
-               ? ERR_OK
-               : sweep_check_parse(strbuf_str(text), strbuf_str(&init->mlproject),
-                                   &init->result->spec, err);
+    return print_result(init, err);
 }
 
 void infer_result_fini(struct infer_result *result)
 {
     mem_free(result->text);
+    mem_free(result->flat_text);
     mem_free(result->searched);
+    json_decref(result->notes);
+    json_decref(result->checks);
     sweep_spec_destroy(result->spec);
     mem_free(result->shared_file);
     mem_free(result->too_large);
@@ -444,8 +534,6 @@ static enum err_code infer_command(struct infer_input input,
                                    struct infer_result *result,
                                    struct err *err)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_STRBUF struct strbuf names = STRBUF_INIT(YAML_BYTES_MAX);
     struct inference init = { .input = input,
                               .result = result,
                               .warn = warn != NULL ? warn : skip_warning,
@@ -455,6 +543,8 @@ static enum err_code infer_command(struct infer_input input,
     infer_result_fini(result);
     result->metrics = json_object();
     result->settings = json_object();
+    result->notes = json_array();
+    result->checks = json_array();
     result->is_cut_short =
         strcmp(json_text(json_array_get(input.reports, 0), "end"), "stopped") == 0;
     settings_init(&init.settings);
@@ -465,12 +555,7 @@ static enum err_code infer_command(struct infer_input input,
                                      .outputs = input.outputs,
                                      .environment = init.line.environment.ptr,
                                      .environment_len = init.line.environment.len };
-    enum err_code code = draft_file(&init, &text, err);
-    for (size_t i = 0; i < init.draft.space.len; i++) {
-        strbuf_addf(&names, "%s%s", i > 0 ? ", " : "", init.draft.space.ptr[i].name);
-    }
-    result->text = strbuf_take(&text);
-    result->searched = strbuf_take(&names);
+    enum err_code code = draft_file(&init, err);
     init_fini(&init);
     return code;
 }
@@ -483,8 +568,9 @@ static bool has_python_command(char *const *command, size_t skip)
     return shell_line_split(&draft, command, skip, &line);
 }
 
-/* 2 for a known hyperparameter, 1 for a guess, 0 if nothing is searched. It ignores
- * trials and answers, so that every draft is for the same command. */
+/* 3 for typed ranges, 2 for a known hyperparameter, 1 for a guess, 0 if nothing is
+ * searched. It ignores trials and answers, so that every draft is for the same command.
+ */
 static int rate_command(const struct infer_input *input, size_t skip)
 {
     const struct infer_input plain = { .command = input->command,
@@ -495,6 +581,9 @@ static int rate_command(const struct infer_input *input, size_t skip)
     const char *flag = NULL;
     json_t *row = NULL;
     int rating = infer_command(plain, skip, NULL, &result, &ignored) == ERR_OK;
+    if (result.has_ranges) {
+        return 3;
+    }
     json_object_foreach(result.settings, flag, row)
     {
         if (json_int(row, "rank") == SETTING_SEARCHED && !json_flag(row, "guess")) {
@@ -510,8 +599,8 @@ enum err_code infer_sweep_file(struct infer_input input,
                                struct err *err)
 {
     size_t chosen = 0;
-    int best = has_python_command(input.command, 1) ? rate_command(&input, 0) : 2;
-    for (size_t i = 1; best < 2 && has_python_command(input.command, i); i++) {
+    int best = has_python_command(input.command, 1) ? rate_command(&input, 0) : 3;
+    for (size_t i = 1; best < 3 && has_python_command(input.command, i); i++) {
         int rating = rate_command(&input, i);
         if (rating > best) {
             best = rating;

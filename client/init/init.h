@@ -32,6 +32,7 @@ struct draft_row {
     const char *name;
     const char *value; /* YAML */
     const char *note;  /* "": none */
+    const char *axis;  /* a parameter's values as a key of `matrix`; NULL: it is none */
 };
 
 struct draft {
@@ -47,6 +48,7 @@ struct draft {
     VEC(struct draft_row) space;
     VEC(struct draft_row) after_space;    /* other top-level keys */
     VEC(struct draft_row) before_command; /* likewise */
+    bool is_fixed; /* without parameters, it has no space rather than an open one */
 };
 
 void draft_init(struct draft *draft);
@@ -87,6 +89,10 @@ void draft_add_project(struct draft *draft, const char *keys, bool is_isolated);
 
 /* Appends the file. */
 void draft_print(const struct draft *draft, struct strbuf *out);
+/* Moves the parameters that have an `axis` from the space to `matrix`. */
+void draft_make_matrix(struct draft *draft);
+/* Whether the text of a file begins with this paragraph of `title`. */
+bool draft_has_title(struct str text, const char *title);
 
 /* ---- find.c: one-off regular expression searches and bracket matching in short
  * strings. */
@@ -183,6 +189,7 @@ struct setting {
     const char *excluded; /* why it must not be searched; NULL: decided by name */
     const char *doubt;    /* why it starts unticked; NULL: decided by name */
     const char *assigned; /* a value, with placeholders, that trials get; NULL: none */
+    const char *range;    /* as typed in the user's command; NULL: none */
     const char *choices[SETTING_CHOICES_MAX];
     size_t choices_len;
     size_t commands_after; /* subcommands that must follow it */
@@ -198,6 +205,8 @@ struct setting {
     bool abbreviates;   /* a unique prefix of its flag is accepted */
     bool no_effect;     /* a switch that only sets the default value */
     bool constant;      /* a literal in the source, which `winnow script` sets */
+    bool is_axis;       /* its values are compared, not tuned */
+    bool is_undeclared; /* it is known only from the user's command */
     bool required;
     bool given; /* is in the user's command; `default_value` is the value */
 };
@@ -288,6 +297,7 @@ enum isolation {
 
 struct infer_input {
     char *const *command; /* NULL-terminated, not empty */
+    const char *title;    /* the file's first comment; may be NULL */
     const char *file;     /* that the caller will write; "-": standard output */
     bool has_gpu;         /* this machine does */
     bool is_tried;        /* the caller runs the program */
@@ -320,9 +330,14 @@ enum setting_rank {
 
 /* Zeroed: empty. */
 struct infer_result {
-    char *text;              /* a sweep file, which is valid if something is searched */
-    char *searched;          /* names of parameters, separated by commas */
-    struct sweep_spec *spec; /* of `text`; NULL if nothing is searched */
+    char *text;      /* a sweep file, which is valid if something is searched */
+    char *flat_text; /* the same with the matrix as part of the space, for one trial */
+    char *searched;  /* names of parameters, separated by commas */
+    struct sweep_spec *spec; /* of `flat_text`; NULL if nothing is searched */
+    uint64_t cells;          /* 1 without a matrix */
+    json_t *notes;           /* sentences for the review */
+    json_t *checks;          /* the comments that are marked DRAFT_CHECK */
+    bool has_ranges;         /* in the user's command */
     /* By name, the objective and then its alternatives: {line, read}, and {value, min,
      * max, count} if a trial reported it. Empty if none was found. */
     json_t *metrics;

@@ -10,6 +10,7 @@
 #include "base/warn.h"
 #include "client/init/init.h"
 #include "core/spec/python_command.h"
+#include "core/spec/range_text.h"
 #include "package/python_code.h"
 
 /* ---- given.c: matches the arguments in the user's command with the program's
@@ -64,6 +65,12 @@ bool shell_line_split(struct draft *draft,
                       char *const *command,
                       size_t skip,
                       struct shell_line *line);
+/* Parses the next command from byte `from` on, and sets the text before and after it.
+ */
+bool shell_line_next(struct draft *draft,
+                     struct shell_line *line,
+                     struct str text,
+                     size_t from);
 void shell_line_fini(struct shell_line *line);
 /* To be called before and after the program's command is drafted. */
 void shell_line_begin(const struct shell_line *line, struct draft *draft);
@@ -81,6 +88,23 @@ void shell_line_add_word(const struct shell_line *line,
 #define ATTEMPT_NAME      "{trial}-{run_id}-{attempt}"
 #define ATTEMPT_DIRECTORY "outputs/" ATTEMPT_NAME
 
+/* A range or a list in the user's command. */
+struct command_range {
+    size_t index; /* in the words of the shell_line */
+    enum range_kind kind;
+    const char *name;          /* "--lr" or "lr"; empty for a positional argument */
+    const char *text;          /* "0.1..1" */
+    const char *word;          /* with the first value in its place */
+    const char *default_value; /* the program's own; NULL: unknown */
+    bool is_assignment;        /* NAME=RANGE */
+    bool is_omitted;           /* the program does not get the word */
+};
+
+struct command_ranges {
+    VEC(struct command_range) list;
+    VEC(char *) words; /* of the program */
+};
+
 struct inference {
     struct infer_input input;
     struct infer_result *result;
@@ -90,6 +114,7 @@ struct inference {
     struct settings settings;
     struct usage usage; /* points into `help` or `source` */
     struct given given;
+    struct command_ranges ranges;
     struct strbuf help;
     struct strbuf source;
     json_t *facts; /* of a Python program; NULL for others */
@@ -100,6 +125,8 @@ struct inference {
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
                                   */
     bool is_hydra;
+    bool drops_options; /* a shell script that does not pass them on */
+    bool needs_sampler; /* the space has more than lists from the user's command */
     bool imports_dynamically;     /* so a trial may show more constants */
     bool uses_script_runner;      /* the command starts with `winnow script` */
     bool hydra_changes_directory; /* to the run directory, as before Hydra 1.2 */
@@ -110,8 +137,31 @@ struct inference {
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
 
+/* infer.c: adds a sentence to the review. */
+void inference_note(struct inference *init, const char *format, ...) PRINTF_LIKE(2, 3);
+
+/* command_ranges.c: replaces all that looks like a range, before the program is
+ * inspected. */
+void command_ranges_find(struct inference *init, bool has_entry_point);
+/* Once the options are known, restores the values that the program takes as they are.
+ */
+void command_ranges_sort(struct inference *init);
+/* Once all settings are known, sets their `range`. */
+enum err_code command_ranges_assign(struct inference *init, struct err *err) MUST_USE;
+
+/* wrapper.c: makes the values that a shell script passes the defaults. */
+void wrapper_read(struct inference *init);
+
+/* seed_draft.c: passes `{seed}`. Unless the user lists seeds, it has its present value,
+ * as it may also split the data. */
+void seed_draft(struct inference *init);
+
 /* observed.c: excludes the options that the trial never read. */
 void observed_settings(struct inference *init);
+/* Says so if there is a doubt that the parameter reaches the program. */
+void observed_delivery(struct inference *init,
+                       const struct setting *setting,
+                       const char *parameter);
 /* Adds `experiment` if the program calls mlflow.set_experiment. */
 void observed_experiment(struct inference *init);
 /* observed_objective.c: chooses among the reported metrics, and fills in the result's.
@@ -174,9 +224,6 @@ void objective_add_source(struct inference *init,
 
 /* ---- command_draft.c: drafts the command and the search space of a sweep file from
  * the user's command and the program's settings. */
-
-/* Passes `{seed}` with its present value, as it may also split the data. */
-void command_draft_seed(struct inference *init);
 
 /* Fills in the command, the space and the result's list of settings. The
  * user's arguments keep their order and spelling; hyperparameters among them are
@@ -330,6 +377,9 @@ struct range_choice {
  * be empty, and gets the range as YAML if there is one. */
 struct range_choice search_range_choose(const struct setting *setting,
                                         struct strbuf *value);
+
+/* Why a value would not reach the program; NULL if it would. */
+const char *search_range_obstacle(const struct setting *setting);
 
 /* The range around one default value of a setting that takes several. */
 void search_range_for_number(const struct setting *setting,

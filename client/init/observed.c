@@ -26,6 +26,39 @@ void observed_settings(struct inference *init)
     }
 }
 
+void observed_delivery(struct inference *init,
+                       const struct setting *setting,
+                       const char *parameter)
+{
+    const json_t *delivery = json_object_get(first_report(init), "delivery");
+    const char *status = "";
+    for (size_t i = 0; i < json_array_size(delivery); i++) {
+        const json_t *row = json_array_get(delivery, i);
+        if (strcmp(json_text(row, "parameter"), parameter) == 0) {
+            status = json_text(row, "status");
+        }
+    }
+    bool is_doubtful = setting->is_undeclared && setting->key == NULL
+                       && strcmp(status, "confirmed") != 0;
+    if (is_doubtful && init->drops_options) {
+        vec_push(&init->draft.command_notes,
+                 draft_keep(&init->draft,
+                            DRAFT_CHECK "%s may not reach the program: add \"$@\" to "
+                                        "its command in the shell script.",
+                            setting->flag));
+    } else if (strcmp(status, "contradicted") == 0) {
+        inference_note(init,
+                       "The program reported another %s than it was given; `winnow "
+                       "plan --try` shows where.",
+                       parameter);
+    } else if (is_doubtful && delivery != NULL) {
+        inference_note(init,
+                       "Could not confirm that %s reaches the program: it is neither "
+                       "in its help nor in its output.",
+                       setting->flag);
+    }
+}
+
 void observed_experiment(struct inference *init)
 {
     /* Without such a call, the program has only looked an experiment up. */

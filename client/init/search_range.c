@@ -15,16 +15,6 @@ enum {
 
 /* ---- numbers ---- */
 
-static void
-put_interval(const char *kind, double low, double high, bool log, struct strbuf *out)
-{
-    strbuf_addf(out, "{%s: [", kind);
-    number_print(low, out);
-    strbuf_adds(out, ", ");
-    number_print(high, out);
-    strbuf_addf(out, "]%s}", log && low > 0 ? ", scale: log" : "");
-}
-
 /* Every proposed interval includes the present value, if the bounds allow it. Lists are
  * built around that value, or are all that the program accepts. */
 static void put_range(const struct setting *setting,
@@ -40,7 +30,7 @@ static void put_range(const struct setting *setting,
     }
     low = fmax(setting->low, fmin(present, number_round(low, DIGITS)));
     high = fmax(low, fmin(setting->high, fmax(present, number_round(high, DIGITS))));
-    put_interval(kind, low, high, log, out);
+    range_print_interval(kind, low, high, log, out);
 }
 
 /* Powers of two from a quarter of the default to four times the default. */
@@ -394,8 +384,7 @@ static bool put_meant(const struct meaning *meaning,
     return put_meant_number(meaning, setting, text, out);
 }
 
-/* Why the setting cannot be searched at all; NULL if it can. */
-static const char *find_obstacle(const struct setting *setting)
+const char *search_range_obstacle(const struct setting *setting)
 {
     if (setting->excluded != NULL) {
         return setting->excluded;
@@ -409,7 +398,7 @@ static const char *find_obstacle(const struct setting *setting)
 struct range_choice search_range_choose(const struct setting *setting,
                                         struct strbuf *value)
 {
-    const char *obstacle = find_obstacle(setting);
+    const char *obstacle = search_range_obstacle(setting);
     if (meaning_is_builtin(setting) || obstacle != NULL) {
         return (struct range_choice){ .kind = meaning_is_builtin(setting) ? RANGE_HIDE
                                                                           : RANGE_SKIP,
@@ -459,40 +448,67 @@ check_value(const struct setting *setting, struct str text, struct err *err)
                 : is_number
                     ? !(number < setting->low) && !(number > setting->high)
                           && (!is_int || setting->untyped || number == floor(number))
-                    : !is_int && setting->type != SETTING_FLOAT;
+                    : (!is_int && setting->type != SETTING_FLOAT)
+                          || (setting->untyped && finds("^(None|null)$", text));
     return fits ? ERR_OK
                 : err_set(err, ERR_USAGE, "%s does not take '%s'", setting->flag, word);
 }
 
-static enum err_code parse_interval(const struct setting *setting,
-                                    struct str text,
-                                    struct strbuf *value,
-                                    struct err *err)
+static enum err_code put_typed_interval(const struct setting *setting,
+                                        const struct range_text *range,
+                                        struct strbuf *value,
+                                        struct err *err)
 {
-    struct pattern_match match;
-    double low = 0;
-    double high = 0;
-    if (!find("^(?<low>\\S+?) *\\.\\. *(?<high>\\S+)(?<scale> +log| +linear|)$", text,
-              &match)
-        || num_parse_f64(match.groups[0], &low) != ERR_OK
-        || num_parse_f64(match.groups[1], &high) != ERR_OK || !(low < high)) {
-        return err_set(err, ERR_USAGE, "expected LOW..HIGH, such as 0.001..0.1");
+    if (range->kind != RANGE_INTERVAL || range->low >= range->high) {
+        return err_set(err, ERR_USAGE, "expected LOW..HIGH, such as 0.001..0.1, for %s",
+                       setting->flag);
     }
     if (setting->choices_len > 0) {
         return err_set(err, ERR_USAGE, "%s takes only its choices", setting->flag);
     }
-    if (check_value(setting, match.groups[0], err) != ERR_OK
-        || check_value(setting, match.groups[1], err) != ERR_OK) {
+    if (check_value(setting, range->items.ptr[0], err) != ERR_OK
+        || check_value(setting, range->items.ptr[1], err) != ERR_OK) {
         return err->code;
     }
-    struct str example =
-        setting->many ? match.groups[0] : str_from(setting->default_value);
-    bool integer = is_integer(setting, example.len > 0 ? example : match.groups[0])
-                   && (finds("^-?\\d+ *\\.\\. *-?\\d+( |$)", text)
-                       || (setting->type == SETTING_INT && !setting->untyped));
-    bool log =
-        match.groups[2].len > 0 ? str_ends(text, STR_LIT("log")) : high >= 100 * low;
-    put_interval(integer ? "int" : "float", low, high, log, value);
+    struct str example = setting->many || setting->default_value == NULL
+                             ? range->items.ptr[0]
+                             : str_from(setting->default_value);
+    /* Two integers would have been typed as `0,1`, not `0..1`. */
+    bool integer = (setting->type == SETTING_INT && !setting->untyped)
+                   || (is_integer(setting, example) && range->is_whole
+                       && (range->low != 0 || range->high != 1));
+    range_print_interval(integer ? "int" : "float", range->low, range->high,
+                         range->is_log, value);
+    return ERR_OK;
+}
+
+static enum err_code put_typed_items(const struct setting *setting,
+                                     const struct range_text *range,
+                                     struct strbuf *value,
+                                     struct err *err)
+{
+    bool takes_numbers = setting->type != SETTING_TEXT && setting->choices_len == 0;
+    if (range->items.len == 0) {
+        return err_set(err, ERR_USAGE, "expected values, such as a,b,c");
+    }
+    for (size_t i = 0; i < range->items.len; i++) {
+        struct str item = range->items.ptr[i];
+        AUTO_FREE char *word = mem_strndup(item.ptr, item.len);
+        double number = 0;
+        if (word[0] != '[' && check_value(setting, item, err) != ERR_OK) {
+            return err->code;
+        }
+        strbuf_adds(value, i > 0 ? ", " : "{choice: [");
+        if (word[0] == '['
+            || (takes_numbers && num_parse_f64(item, &number) == ERR_OK)) {
+            strbuf_adds(value, word); /* the draft's check parses lists */
+        } else if (setting->form == FORM_ENTRY && finds("^(None|null)$", item)) {
+            strbuf_adds(value, "null");
+        } else {
+            put_word(word, value);
+        }
+    }
+    strbuf_adds(value, "]}");
     return ERR_OK;
 }
 
@@ -501,39 +517,22 @@ enum err_code search_range_parse(const struct setting *setting,
                                  struct strbuf *value,
                                  struct err *err)
 {
+    AUTO_RANGE_TEXT struct range_text range = range_text_parse(text);
     if (is_boolean(setting)) {
-        return err_set(err, ERR_USAGE, "%s is only on or off", setting->flag);
-    }
-    if (str_starts(text, STR_LIT("["))) { /* lists, which the draft's check parses */
-        strbuf_addf(value, "{choice: [%.*s]}", STR_ARG(text));
-        return ERR_OK;
-    }
-    if (finds("^[^,/]*\\.\\.[^,/]*$", text)) {
-        return parse_interval(setting, text, value, err);
-    }
-    struct str part;
-    bool takes_numbers = setting->type != SETTING_TEXT && setting->choices_len == 0;
-    while (str_split_next(&text, ',', &part)) {
-        AUTO_FREE char *word = mem_printf("%.*s", STR_ARG(str_trim(part)));
-        double number = 0;
-        if (word[0] == '\0') {
-            continue;
+        if (!finds("(?i)^(choice\\()?(true,false|false,true|0,1|1,0)\\)?$", text)) {
+            return err_set(err, ERR_USAGE, "%s is only on or off", setting->flag);
         }
-        if (check_value(setting, str_from(word), err) != ERR_OK) {
-            return err->code;
-        }
-        strbuf_adds(value, value->len > 0 ? ", " : "{choice: [");
-        if (takes_numbers && num_parse_f64(str_from(word), &number) == ERR_OK) {
-            strbuf_adds(value, word);
-        } else {
-            put_word(word, value);
+        if (setting->form == FORM_SWITCH || setting->form == FORM_ENTRY
+            || setting->constant) {
+            strbuf_adds(value, "{choice: ");
+            (void)put_all_values(setting, value);
+            strbuf_addc(value, '}');
+            return ERR_OK;
         }
     }
-    if (value->len == 0) {
-        return err_set(err, ERR_USAGE, "expected values, such as a,b,c");
-    }
-    strbuf_adds(value, "]}");
-    return ERR_OK;
+    return finds("^[^,/]*\\.\\.[^,/]*$", text)
+               ? put_typed_interval(setting, &range, value, err)
+               : put_typed_items(setting, &range, value, err);
 }
 
 char *search_range_text(const char *value)

@@ -56,9 +56,10 @@ static char *read_word(struct draft *draft, struct shell_line *line, struct str 
     return unconst(draft_keep(draft, "%s", split.list.ptr[0].text));
 }
 
-/* Reads the next run of words, and sets the text before and after it. */
-static bool
-read_command(struct draft *draft, struct shell_line *line, struct str text, size_t from)
+bool shell_line_next(struct draft *draft,
+                     struct shell_line *line,
+                     struct str text,
+                     size_t from)
 {
     struct pattern *AUTO_COMPILED token = find_compile(TOKEN);
     struct pattern_match match = { .end = from };
@@ -94,7 +95,7 @@ static bool starts_python(char *const *words)
 static bool
 find_python(struct draft *draft, struct shell_line *line, struct str text, size_t skip)
 {
-    for (size_t from = 0; read_command(draft, line, text, from)
+    for (size_t from = 0; shell_line_next(draft, line, text, from)
                           && strcmp(line->parsed.ptr[0], "cd") != 0;
          from = text.len - line->after.len) {
         if (starts_python(line->parsed.ptr) && skip-- == 0) {

@@ -10,6 +10,7 @@
 #include "client/project/matrix_file.h"
 #include "core/spec/next_command.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/range_text.h"
 #include "core/spec/spec_set.h"
 
 /* Messages are equal if this many bytes are; their ends may have been cut off. */
@@ -160,6 +161,80 @@ set_matrix(char **text, const char *key, const char *value, struct err *err)
     return select_cells(text, root, key, value, err);
 }
 
+/* "int" or "float" for a range or a list of such numbers; otherwise NULL. */
+static const char *number_type(const struct yaml_node *param)
+{
+    const struct yaml_node *list =
+        param->kind == YAML_SEQ ? param : yaml_get(param, "choice");
+    if (list == NULL) {
+        return yaml_get(param, "int") != NULL     ? "int"
+               : yaml_get(param, "float") != NULL ? "float"
+                                                  : NULL;
+    }
+    const char *type = "int";
+    for (size_t i = 0; i < list->len; i++) {
+        struct str text = str_from(list->items[i]->text);
+        int64_t whole = 0;
+        double number = 0;
+        if (list->items[i]->quoted || num_parse_f64(text, &number) != ERR_OK) {
+            return NULL;
+        }
+        type = num_parse_i64(text, &whole) == ERR_OK ? type : "float";
+    }
+    return type;
+}
+
+/* Appends the parameter `was` with a new range. It keeps its condition and a log scale.
+ */
+static void print_param(const struct yaml_node *was,
+                        const struct range_text *range,
+                        struct strbuf *out)
+{
+    const struct yaml_node *scale = yaml_get(was, "scale");
+    const struct yaml_node *when = yaml_get(was, "when");
+    if (range->kind == RANGE_INTERVAL) {
+        AUTO_STRBUF struct strbuf map = STRBUF_INIT(YAML_BYTES_MAX);
+        bool stays_log = !range->has_scale && scale != NULL
+                         && str_eq_c(str_from(scale->text), "log");
+        range_print_interval(range->is_whole || yaml_get(was, "int") != NULL
+                                 ? number_type(was)
+                                 : "float",
+                             range->low, range->high, range->is_log || stays_log, &map);
+        strbuf_add_str(out, str_sub(strbuf_str(&map), 0, map.len - 1));
+    } else {
+        for (size_t i = 0; i < range->items.len; i++) {
+            strbuf_addf(out, "%s%.*s", i > 0 ? ", " : "{choice: [",
+                        STR_ARG(range->items.ptr[i]));
+        }
+        strbuf_addc(out, ']');
+    }
+    if (when != NULL) {
+        strbuf_adds(out, ", when: ");
+        spec_print_flow(when, out);
+    }
+    strbuf_addc(out, '}');
+}
+
+/* Only for a numeric parameter are `1..5` and `1,5` ranges rather than strings. */
+static enum err_code
+set_param(char **text, const char *key, const char *value, struct err *err)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    AUTO_STRBUF struct strbuf printed = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_RANGE_TEXT struct range_text range = range_text_parse(str_from(value));
+    if (yaml_parse(*text, strlen(*text), "sweep.yaml", &root, err) != ERR_OK) {
+        return err->code;
+    }
+    const struct yaml_node *space = yaml_get(root, "space");
+    const struct yaml_node *was =
+        space != NULL ? yaml_get(space, key + strlen("space.")) : NULL;
+    if (was == NULL || range.kind == RANGE_VALUE || number_type(was) == NULL) {
+        return spec_text_replace(text, key, value, err);
+    }
+    print_param(was, &range, &printed);
+    return spec_text_replace(text, key, strbuf_cstr(&printed), err);
+}
+
 /* `section` is put in front of the key. */
 static enum err_code
 apply_override(char **text, const char *section, const char *item, struct err *err)
@@ -175,6 +250,8 @@ apply_override(char **text, const char *section, const char *item, struct err *e
                              ? set_input(text, path, equals + 1, err)
                          : text_has_head(path, "matrix", '.')
                              ? set_matrix(text, path, equals + 1, err)
+                         : text_has_head(path, "space", '.')
+                             ? set_param(text, path, equals + 1, err)
                              : spec_text_replace(text, path, equals + 1, err);
     return code == ERR_OK ? code : err_wrap(err, "--set");
 }

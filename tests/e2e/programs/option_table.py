@@ -118,6 +118,7 @@ STARTING = [
       for line in ["init [--try] [--timeout]", "plan [--timeout]"]],
     TestedIn("init [--minimize]", "e2e/programs/test_init_try.py:goals"),
     TestedIn("init [--maximize]", "e2e/programs/test_init_try.py:no_objective_no_file"),
+    TestedIn("init [--run] [--trials]", "e2e/programs/test_init_ranges.py:more_trials_continue"),
     TestedIn("init [--force] [--yes]", "e2e/programs/t1015_init.py:files_are_kept"),
     *[TestedIn(f"{command} [--detach]", "e2e/pools/test_place.py:repeats_can_be_detached")
       for command in ["confirm", "reproduce"]],

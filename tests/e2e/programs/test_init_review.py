@@ -55,10 +55,10 @@ def settings(lab: Any) -> None:
     lab.write("train.py", TRAIN % (LR + CITIES + """p.add_argument('--fast', action='store_true')
 p.add_argument('--kind', default='a')""", LOSS))
     screens = converse(lab, "python3 train.py -n 50 --fast", "9\n", "2 what\n", "5\n", "3 0.5..9\n",
-                       "2 3 4\n", "3 10..20\n", "5 a,b\n", "\n")
+                       "2 3 4\n", "3 10 .. 20 linear 5 a, b trials 17\n", "\n")
     equal([len(screen.splitlines()) for screen in screens[1:5]], [3] * 4, screens)
     has(lab.read("sweep.yaml"), "train.py -n {cities} {--fast} --kind={kind}\n",
-        "cities: {int: [10, 20]}", "kind: {choice: [a, b], guess: a}", "guess: true")
+        "cities: {int: [10, 20]}", "kind: {choice: [a, b], guess: a}", "guess: true", "trials: 17")
     lab.winnow("plan", "sweep.yaml")
 
 

@@ -1,0 +1,202 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* command_ranges.c – finds the ranges and lists in the user's command. The other steps
+ * see a command for one run, in which each of them is replaced by its first value. */
+#include "client/init/internal.h"
+
+static bool is_option(const char *word)
+{
+    return finds("^--?[A-Za-z][^=]*$", str_from(word));
+}
+
+/* Rebuilds the program's words from those that the user typed. */
+static void rewrite(struct inference *init)
+{
+    struct command_ranges *ranges = &init->ranges;
+    size_t next = 0;
+    vec_reset(&ranges->words);
+    for (size_t i = 0; init->line.words[i] != NULL; i++) {
+        if (next == ranges->list.len || ranges->list.ptr[next].index != i) {
+            vec_push(&ranges->words, init->line.words[i]);
+            continue;
+        }
+        const struct command_range *range = &ranges->list.ptr[next++];
+        if (!range->is_omitted) {
+            vec_push(&ranges->words, unconst(range->word));
+        }
+    }
+    vec_push(&ranges->words, NULL);
+    init->program.words = ranges->words.ptr;
+}
+
+void command_ranges_find(struct inference *init, bool has_entry_point)
+{
+    const struct shell_line *line = &init->line;
+    /* The shell's line has no Python command, so it was not split. */
+    bool is_opaque = shell_line_index(line->words) > 0;
+    for (size_t i = init->program.len; !is_opaque && line->words[i] != NULL; i++) {
+        const char *word = line->words[i];
+        struct pattern_match match = { .end = 0 };
+        bool is_named = find("^\\+*(?<name>[\\w./@-]+)=", str_from(word), &match);
+        AUTO_RANGE_TEXT struct range_text parsed =
+            range_text_parse(str_from(word + match.end));
+        if (parsed.kind == RANGE_VALUE || strchr(word + match.end, '=') != NULL
+            || text_is_one_of(word, line->expanded.ptr, line->expanded.len)) {
+            continue;
+        }
+        const char *option = is_option(line->words[i - 1]) ? line->words[i - 1] : "";
+        struct command_range range = {
+            .index = i,
+            .kind = parsed.kind,
+            .text = word + match.end,
+            .name = is_named
+                        ? draft_keep(&init->draft, "%.*s", STR_ARG(match.groups[0]))
+                        : option,
+            .word = draft_keep(&init->draft, "%.*s%.*s", (int)match.end, word,
+                               STR_ARG(parsed.items.ptr[0])),
+            .is_assignment = is_named && word[0] != '-',
+        };
+        /* Hydra would show the bound in place of the default, and hide its type. */
+        range.is_omitted = range.is_assignment && option[0] == '\0'
+                           && (has_entry_point || parsed.kind == RANGE_INTERVAL);
+        vec_push(&init->ranges.list, range);
+    }
+    rewrite(init);
+}
+
+/* `batch_size` names `--batch-size`, or else the only `*.batch_size`. */
+static struct setting *find_named(const struct settings *settings, const char *name)
+{
+    struct setting *found = NULL;
+    size_t matches = 0;
+    for (size_t i = 0; i < settings->list.len; i++) {
+        struct setting *setting = &settings->list.ptr[i];
+        AUTO_FREE char *identifier = setting_identifier(setting);
+        if (strcmp(setting->flag + strspn(setting->flag, "-"), name) == 0) {
+            return setting;
+        }
+        if (strcmp(identifier, name) == 0) {
+            found = setting;
+            matches++;
+        }
+    }
+    return matches == 1 ? found : NULL;
+}
+
+/* Whether a text with commas is an ordinary value of the setting. */
+static bool takes_commas(const struct setting *setting, const char *text)
+{
+    return text_is_one_of(text, setting->choices, setting->choices_len)
+           || (!setting->many && str_contains(str_from(setting->default_value), ","))
+           || finds("(?i)\\bcommas?\\b", str_from(setting->description))
+           || meaning_has_name(setting,
+                               "gpu gpus gpu_id gpu_ids *device *devices device_ids");
+}
+
+static bool is_range(struct inference *init,
+                     const struct command_range *range,
+                     const struct setting *setting)
+{
+    bool is_text = setting->type == SETTING_TEXT || setting->type == SETTING_PATH;
+    /* Hydra itself reads `a,b` as a sweep. */
+    if (range->kind == RANGE_CHOICE || range->is_omitted
+        || (init->is_hydra && range->is_assignment)) {
+        return true;
+    }
+    if (range->kind == RANGE_INTERVAL) {
+        if (is_text) {
+            inference_note(init, "%s takes text, so %s is passed as it is.",
+                           range->name, range->text);
+        }
+        return !is_text;
+    }
+    if (takes_commas(setting, range->text)) {
+        return false;
+    }
+    if (setting->choices_len > 0 || (!is_text && setting->type != SETTING_ANY)) {
+        return true;
+    }
+    inference_note(
+        init, "%s%s%s is passed as one value. To try each item, write 'choice(%s)'.",
+        range->name, range->name[0] != '\0' ? " " : "", range->text, range->text);
+    return false;
+}
+
+void command_ranges_sort(struct inference *init)
+{
+    struct settings *settings = &init->settings;
+    size_t kept = 0;
+    for (size_t i = 0; i < init->ranges.list.len; i++) {
+        struct command_range range = init->ranges.list.ptr[i];
+        const struct setting unknown = setting_named(settings, str_from(range.name));
+        const struct setting *setting =
+            settings_resolve(settings, str_from(range.name));
+        const struct setting *before =
+            settings_resolve(settings, str_from(init->line.words[range.index - 1]));
+        const struct setting *named = find_named(settings, range.name);
+        range.is_omitted =
+            range.is_assignment && (before == NULL || before->form == FORM_SWITCH)
+            && (init->ignores_arguments || (named != NULL && setting_is_option(named)));
+        if (is_range(init, &range, setting != NULL ? setting : &unknown)) {
+            bool is_overridden = init->is_hydra && range.kind != RANGE_INTERVAL;
+            range.default_value =
+                setting != NULL && !is_overridden ? setting->default_value : NULL;
+            init->ranges.list.ptr[kept++] = range;
+        }
+    }
+    init->ranges.list.len = kept;
+    rewrite(init);
+}
+
+/* The setting whose whole value the range is; NULL if there is none. */
+static struct setting *find_owner(struct inference *init,
+                                  const struct command_range *range)
+{
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        if (init->settings.list.ptr[i].override == range->word) {
+            return &init->settings.list.ptr[i];
+        }
+    }
+    for (size_t i = 0; i < init->given.list.len; i++) {
+        const struct given_argument *argument = &init->given.list.ptr[i];
+        if (argument->words[argument->len - 1] == range->word && !argument->overridden
+            && argument->len <= (range->is_assignment ? 1U : 2U)
+            && argument->setting != GIVEN_NO_SETTING) {
+            return &init->settings.list.ptr[argument->setting];
+        }
+    }
+    return NULL;
+}
+
+enum err_code command_ranges_assign(struct inference *init, struct err *err)
+{
+    for (size_t i = 0; i < init->ranges.list.len; i++) {
+        const struct command_range *range = &init->ranges.list.ptr[i];
+        struct setting *setting = range->is_omitted
+                                      ? find_named(&init->settings, range->name)
+                                      : find_owner(init, range);
+        if (setting == NULL || setting->appends) {
+            return err_set(err, ERR_USAGE,
+                           "cannot search '%s': it is not the whole value of one known "
+                           "setting; `winnow init` without it lists the settings",
+                           init->line.words[range->index]);
+        }
+        setting->range = range->text;
+        setting->is_axis =
+            range->kind != RANGE_INTERVAL
+            && finds(
+                "(?i)(^-*|\\.)(data_?set|data|task|env)([._-](name|id|str|dir|path))?$",
+                str_from(setting->flag));
+        setting->many = false;
+        setting->assigned = NULL;
+        if (!range->is_omitted) {
+            setting->default_value = range->default_value;
+        }
+        const char *obstacle = search_range_obstacle(setting);
+        if (obstacle != NULL) {
+            vec_push(&init->draft.command_notes,
+                     draft_keep(&init->draft, DRAFT_CHECK "%s may have no effect: %s.",
+                                setting->flag, obstacle));
+        }
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Ranges in the command of `winnow init`, and `--run`."""
+
+import itertools
+import shlex
+
+from lab import equal, main
+
+TRAIN = """import argparse
+p = argparse.ArgumentParser()
+p.add_argument("--lr", type=float, default=0.005)
+p.add_argument("-b", "--batch-size", type=int, default=32)
+p.add_argument("--opt", default="adam", choices=["adam", "sgd", "lion"])
+p.add_argument("--dataset", default="a", choices=["a", "b"])
+p.add_argument("--hidden", type=str, default="32,32")
+p.add_argument("--gpus", type=str, default="0")
+p.add_argument("--tag", type=str, default="x")
+p.add_argument("--nesterov", action="store_true")
+p.add_argument("--seed", type=int, default=0)
+a = p.parse_args()
+with open(%r, "a") as log:
+    print(a.dataset, a.opt, a.seed, a.lr, file=log)
+print("val_loss:", a.lr + len(str(vars(a))))
+"""
+LR = "lr: {float: [0.0001, 0.01], scale: log, guess: 0.005}"
+RUN = "--run --http none -q "
+
+
+def init(lab, line, status=0):
+    lab.write("train.py", TRAIN % lab.path("received.log"))
+    return lab.winnow("init", *shlex.split(line), status=status)
+
+
+def received(lab):
+    """Without the run that tried the program."""
+    return [tuple(line.split()) for line in lab.read("received.log").splitlines()[1:]]
+
+
+def ranges_and_values(lab):
+    for words, *parts in (
+            ("--lr 1e-4..1e-2", "train.py --lr {lr} --seed={seed}\n", LR, "trials: 60"),
+            ("lr=1e-4..1e-2 batch_size=8,16", "py --lr={lr} --batch-size={batch_size} --s", LR),
+            ("-b '8..64 log' --opt=sgd,lion", "{int: [8, 64], scale: log, guess: 32}",
+             "opt: {choice: [sgd, lion]}"),
+            ("-b 8,16 --hidden 64,64 --gpus 0,1 --tag ../data", "sampler: grid",
+             "--hidden 64,64 --gpus 0,1 --tag ../data --seed"),
+            ("--hidden 'choice(\"8,8\",\"4,4\")' --tag [a,b]", '["8,8", "4,4"]', "--tag '[a,b]'"),
+            ("nesterov=true,false", "{--nesterov}", "sampler: grid"),
+            ("--seed 1..3 --dataset a,b", "seeds: [1, 2, 3]", "matrix: {dataset: [a, b]}")):
+        result = init(lab, "--force python3 train.py " + words)
+        assert all(part in lab.read("sweep.yaml") for part in parts), lab.read("sweep.yaml")
+        assert "as one value" not in result.err, result
+        lab.winnow("plan", "sweep.yaml")
+    result = init(lab, "-o - python3 train.py -b 1,2 --tag a,b")
+    assert "--tag a,b" in result.out and "'choice(a,b)'" in result.err, result
+    for words, cause in (("--opt adam,sdg", "does not take 'sdg'"), ("--lr 1..0.1", "LOW..HIGH"),
+                         ("--lr 1,2 --lr 3", "cannot search '1,2'")):
+        assert cause in init(lab, "-o - python3 train.py " + words, status=2).err
+
+
+def constants_by_name(lab):
+    lab.write("c.py", "LR = 0.1\nDROPOUT = 0.2\nprint('val_loss', LR + DROPOUT)")
+    assert "winnow script LR={LR} python3 c.py\n" in init(lab, "-o - python3 c.py LR=0.1..1").out
+
+
+def a_grid_runs_once(lab):
+    line = RUN + "python3 train.py --dataset a,b --opt adam,sgd --seed 1,2"
+    assert "4 trials in 8 runs" in init(lab, line).err
+    init(lab, line)
+    equal(sorted(received(lab)), list(itertools.product("ab", ("adam", "sgd"), "12", ["0.005"])))
+    assert "not from this command" in init(lab, line + ",3", status=2).err
+
+
+def only_seeds(lab):
+    init(lab, RUN + "python3 train.py --seed 4,5")
+    equal(sorted(row[2] for row in received(lab)), ["4", "5"])
+
+
+def more_trials_continue(lab):
+    for trials in (2, 3):
+        init(lab, RUN + f"--trials {trials} --slots=1 python3 train.py --lr 0.1..0.2")
+        equal([0.1 <= float(row[3]) <= 0.2 for row in received(lab)], [True] * trials)
+    assert "needs --run" in init(lab, "--slots 1 python3 train.py", status=2).err
+
+
+def shell_scripts(lab):
+    lab.write("run.sh", 'RATE=0.3\npython3 train.py --lr "$RATE" \\\n --seed 7 "$@" -b 4\n')
+    text = init(lab, "-o - sh run.sh").out
+    assert "guess: 0.3}" in text and "seeds: [7]" in text and "batch" not in text, text
+    lab.write("run.sh", "export MODEL=$1\npython3 train.py\n")
+    assert "may not reach" in init(lab, RUN + "sh run.sh m --lr 0.1..1", status=1).err
+    equal(received(lab), [])
+
+
+def set_takes_ranges(lab):
+    init(lab, "python3 train.py --lr 1e-4..1e-2 -b 8,16")
+    for item, parts in (("lr=0.1..0.2", ("[0.1, 0.2]", "log")), ("lr=1,2,3", ("[1, 2, 3]",)),
+                        ("batch_size=2..9", ("int: [2, 9]",))):
+        out = lab.winnow("plan", "sweep.yaml", "--set", "space." + item).out
+        line, = [line for line in out.splitlines() if line.startswith(f"  {item.split('=')[0]}:")]
+        assert all(part in line for part in parts), out
+
+
+main(ranges_and_values, constants_by_name, a_grid_runs_once, only_seeds, more_trials_continue,
+     shell_scripts, set_takes_ranges)
