@@ -136,8 +136,8 @@ mutant(reply_before_fsync store/store.c
   --seeds 39..1038)
 
 mutant(full_is_done store/apply.c
-  [==[    enum err_code code = db_end(db, err);]==]
-  [==[    enum err_code code = db_end(db, err);
+  [==[    enum err_code code = db_end(&store->db, err);]==]
+  [==[    enum err_code code = db_end(&store->db, err);
     code = code == ERR_FULL ? ERR_OK : code;]==]
   --seeds 171..1170)
 
