@@ -205,6 +205,8 @@ json_t *query_artifacts(struct store_reader *reader, struct json_reader *args)
         enum sql_id all =
             ref.kind == RUN_SWEEP ? SQL_ARTIFACTS_OF_SWEEP : SQL_ARTIFACTS_OF;
         push_files(reader, stmt_of(&reader->db, all, ref.run), array);
+        push_files(reader, stmt_of(&reader->db, SQL_ARTIFACTS_OF_MODELS, ref.run),
+                   array);
     }
     return array;
 }

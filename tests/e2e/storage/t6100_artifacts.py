@@ -219,6 +219,13 @@ client.raw("PUT", f"/api/2.0/mlflow-artifacts/artifacts/0/{made}/artifacts/m", o
 """
 
 
+def logged_models_are_fetched(lab):
+    script = f"{sys.executable} {lab.write('m.py', LOGS_MODEL)} {repo('tests', 'lib')}; echo v=1"
+    lab.winnow("run", lab.write("s.yaml", sweep("s", script)), "--http", "none")
+    lab.winnow("artifacts", "last/best", "--to", "out")
+    equal(os.path.getsize(lab.path("out/m/m")), 70001)
+
+
 def run_with_quota(lab, name, quota):
     """Returns why its file was refused, and whether its logged model was stored."""
     def stored():
@@ -302,6 +309,7 @@ artifacts: [{path: '*/c*', keep: last 1}, {path: '*/m', keep: best 2}]
     equal(coordinator.end(), 0)
 
 
-main(lists_and_fetches, working_directory, keep_rules, over_a_connection, hostile_names,
+main(logged_models_are_fetched,
+     lists_and_fetches, working_directory, keep_rules, over_a_connection, hostile_names,
      sent_once, coordinator_killed, agent_killed, coordinator_away, quota, quota_of_each_command,
      quota_of_command_and_coordinator)
