@@ -115,7 +115,7 @@ static void init_fini(struct init *init)
 {
     infer_result_fini(&init->draft);
     json_decref(init->reports);
-    vec_fini(&init->run.options);
+    init_run_fini(&init->run);
     json_decref(init->input.outputs);
     json_decref(init->input.writes);
 }
@@ -245,7 +245,10 @@ static enum err_code run_existing(struct init *init, struct err *err)
         && init_run_set_trials(&init->run, file, init->input.trials, err) != ERR_OK) {
         return err->code;
     }
-    output_say("running %s, which this command wrote earlier", file);
+    output_say("running %s, which this command wrote earlier%s", file,
+               str_contains(strbuf_str(&text), DRAFT_CHECK)
+                   ? "; it still has guesses that are marked CHECK"
+                   : "");
     return init_run_exec(&init->run, file, err);
 }
 
@@ -386,10 +389,12 @@ static enum err_code write_draft(const struct init *init, struct err *err)
         say_all(draft->checks);
         return init->yes || json_array_size(draft->checks) == 0
                    ? init_run_exec(&init->run, file, err)
-                   : err_set(err, ERR_STATE,
-                             "the sweep was not started: review the comments marked "
-                             "CHECK in %s, then repeat this command",
-                             file);
+                   : err_set(
+                       err, ERR_STATE,
+                       "the sweep was not started: correct the guesses in %s, or leave "
+                       "them to accept them, and repeat this command; to name the "
+                       "objective, add --force and --minimize or --maximize",
+                       file);
     }
     const json_t *objective = json_object_iter_value(json_object_iter(draft->metrics));
     bool is_seen = json_int(objective, "count") > 0;
@@ -404,6 +409,7 @@ static enum err_code write_draft(const struct init *init, struct err *err)
 static enum err_code init_command(char **words, struct err *err)
 {
     CLEANUP(init_fini) struct init init = { .input = { .file = "sweep.yaml" } };
+    init_run_init(&init.run);
     if (read_words(&init, words, err) != ERR_OK) {
         return err->code;
     }

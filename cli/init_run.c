@@ -10,6 +10,22 @@
 #include "client/init/init.h"
 #include "core/spec/spec_set.h"
 
+extern char **environ;
+
+void init_run_init(struct init_run *run)
+{
+    for (char **variable = environ; *variable != NULL; variable++) {
+        vec_push(&run->environment, *variable);
+    }
+    vec_push(&run->environment, NULL);
+}
+
+void init_run_fini(struct init_run *run)
+{
+    vec_fini(&run->options);
+    vec_fini(&run->environment);
+}
+
 size_t init_run_take_option(struct init_run *run, char *const *words)
 {
     struct str word = str_from(words[0]);
@@ -75,6 +91,6 @@ init_run_exec(const struct init_run *run, const char *file, struct err *err)
         vec_push(&argv, unconst(run->options.ptr[i]));
     }
     vec_push(&argv, NULL);
-    execv(self, argv.ptr);
+    execve(self, argv.ptr, run->environment.ptr);
     return err_set_errno(err, errno, "cannot start '%s'", self);
 }

@@ -7,7 +7,11 @@
 
 struct init_run {
     VEC(const char *) options; /* for `run`; borrowed */
+    VEC(char *) environment;   /* the user's, which trying the program changes */
 };
+
+void init_run_init(struct init_run *run);
+void init_run_fini(struct init_run *run);
 
 /* Takes an option of `run` from the start of `words`. Returns how many words it has, or
  * 0 if there is none. */

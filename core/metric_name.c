@@ -131,7 +131,8 @@ static struct name_words classify_words(struct str name)
     /* These imply a split only as part of a name. */
     found.phases[DATA_PHASE_TRAIN] |=
         has_part(name, "batch", true) || has_part(name, "running", true);
-    found.phases[DATA_PHASE_VALIDATION] |= has_part(name, "oob", true);
+    found.phases[DATA_PHASE_VALIDATION] |=
+        has_part(name, "oob", true) || has_part(name, "va", true);
     return found;
 }
 

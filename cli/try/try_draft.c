@@ -102,7 +102,6 @@ enum err_code try_draft(const char *text,
         && *report_out != NULL) {
         json_put_bool(*report_out, "interrupted", true);
     }
-    (void)unsetenv("WINNOW_KEEP"); /* NOLINT(concurrency-mt-unsafe) */
     if (sweep.options.gpu != NULL && here.gpus.len > 1
         && strcmp(json_text(*report_out, "end"), "failed") == 0) {
         output_say("the trial had GPU %s; to try another, set " GPUS_BY_CUDA,

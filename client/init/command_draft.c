@@ -109,7 +109,7 @@ static struct decision decide(struct writer *w, const struct setting *setting)
         decision.choice.kind = RANGE_HIDE;
     } else if (setting->range != NULL
                || (decision.choice.kind == RANGE_SEARCH
-                   && w->init->ranges.list.len > 0)) {
+                   && w->init->result->has_ranges)) {
         /* use_answer ticks what the user asked for. */
         decision.choice = (struct range_choice){ .kind = RANGE_OFFER };
     } else if (decision.choice.kind == RANGE_SEARCH) {
@@ -214,7 +214,7 @@ static enum err_code decide_all(struct writer *w, struct err *err)
         w->decisions[i] = decide(w, &w->settings->list.ptr[i]);
     }
     size_t searched = count_searched(w);
-    if (searched == 0 && !w->init->input.is_reviewed && w->init->ranges.list.len == 0) {
+    if (searched == 0 && !w->init->input.is_reviewed && !w->init->result->has_ranges) {
         search_given_numbers(w);
     }
     while (searched > SEARCHED_MAX && drop_one(w)) {
@@ -687,7 +687,7 @@ write_draft(struct inference *init, bool has_command, struct err *err)
     } else {
         write_added(&writer, PLACE_OPTIONS);
     }
-    if (init->input.is_reviewed && init->ranges.list.len == 0) {
+    if (init->input.is_reviewed && !init->result->has_ranges) {
         hold_one_setting(&writer);
     }
     list_settings(&writer);

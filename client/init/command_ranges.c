@@ -26,41 +26,7 @@ static void rewrite(struct inference *init)
     }
     vec_push(&ranges->words, NULL);
     init->program.words = ranges->words.ptr;
-}
-
-void command_ranges_find(struct inference *init, bool has_entry_point)
-{
-    const struct shell_line *line = &init->line;
-    /* The shell's line has no Python command, so it was not split. */
-    bool is_opaque = shell_line_index(line->words) > 0;
-    for (size_t i = init->program.len; !is_opaque && line->words[i] != NULL; i++) {
-        const char *word = line->words[i];
-        struct pattern_match match = { .end = 0 };
-        bool is_named = find("^\\+*(?<name>[\\w./@-]+)=", str_from(word), &match);
-        AUTO_RANGE_TEXT struct range_text parsed =
-            range_text_parse(str_from(word + match.end));
-        if (parsed.kind == RANGE_VALUE || strchr(word + match.end, '=') != NULL
-            || text_is_one_of(word, line->expanded.ptr, line->expanded.len)) {
-            continue;
-        }
-        const char *option = is_option(line->words[i - 1]) ? line->words[i - 1] : "";
-        struct command_range range = {
-            .index = i,
-            .kind = parsed.kind,
-            .text = word + match.end,
-            .name = is_named
-                        ? draft_keep(&init->draft, "%.*s", STR_ARG(match.groups[0]))
-                        : option,
-            .word = draft_keep(&init->draft, "%.*s%.*s", (int)match.end, word,
-                               STR_ARG(parsed.items.ptr[0])),
-            .is_assignment = is_named && word[0] != '-',
-        };
-        /* Hydra would show the bound in place of the default, and hide its type. */
-        range.is_omitted = range.is_assignment && option[0] == '\0'
-                           && (has_entry_point || parsed.kind == RANGE_INTERVAL);
-        vec_push(&init->ranges.list, range);
-    }
-    rewrite(init);
+    init->result->has_ranges = ranges->list.len + ranges->variables.len > 0;
 }
 
 /* `batch_size` names `--batch-size`, or else the only `*.batch_size`. */
@@ -87,6 +53,7 @@ static bool takes_commas(const struct setting *setting, const char *text)
 {
     return text_is_one_of(text, setting->choices, setting->choices_len)
            || (!setting->many && str_contains(str_from(setting->default_value), ","))
+           || finds("(^|,)(?<repeated>[^,]+),(.*,)?\\k<repeated>(,|$)", str_from(text))
            || finds("(?i)\\bcommas?\\b", str_from(setting->description))
            || meaning_has_name(setting,
                                "gpu gpus gpu_id gpu_ids *device *devices device_ids");
@@ -112,13 +79,68 @@ static bool is_range(struct inference *init,
     if (takes_commas(setting, range->text)) {
         return false;
     }
-    if (setting->choices_len > 0 || (!is_text && setting->type != SETTING_ANY)) {
+    if (meaning_has_name(setting, "*seed") || setting->choices_len > 0
+        || (!is_text && setting->type != SETTING_ANY)) {
         return true;
     }
     inference_note(
         init, "%s%s%s is passed as one value. To try each item, write 'choice(%s)'.",
         range->name, range->name[0] != '\0' ? " " : "", range->text, range->text);
     return false;
+}
+
+/* Returns false if the word is no range. `option` precedes it, or is empty. */
+static bool read_word(struct inference *init,
+                      const char *word,
+                      const char *option,
+                      struct command_range *range)
+{
+    struct pattern_match match = { .end = 0 };
+    bool is_named = find("^\\+*(?<name>[\\w./@-]+)=", str_from(word), &match);
+    AUTO_RANGE_TEXT struct range_text parsed =
+        range_text_parse(str_from(word + match.end));
+    if (parsed.kind == RANGE_VALUE || strchr(word + match.end, '=') != NULL
+        || text_is_one_of(word, init->line.expanded.ptr, init->line.expanded.len)) {
+        return false;
+    }
+    range->kind = parsed.kind;
+    range->text = word + match.end;
+    range->name =
+        is_named ? draft_keep(&init->draft, "%.*s", STR_ARG(match.groups[0])) : option;
+    range->word = draft_keep(&init->draft, "%.*s%.*s", (int)match.end, word,
+                             STR_ARG(parsed.items.ptr[0]));
+    range->is_assignment = is_named && word[0] != '-';
+    return true;
+}
+
+void command_ranges_find(struct inference *init, bool has_entry_point)
+{
+    struct shell_line *line = &init->line;
+    for (size_t i = 0; i < line->environment.len; i++) {
+        struct command_range range = { .index = i };
+        if (!read_word(init, line->environment.ptr[i], "", &range)) {
+            continue;
+        }
+        const struct setting unknown =
+            setting_named(&init->settings, str_from(range.name));
+        if (is_range(init, &range, &unknown)) {
+            line->environment.ptr[i] = range.word;
+            vec_push(&init->ranges.variables, range);
+        }
+    }
+    bool is_unsplit_line = shell_line_index(line->words) > 0;
+    for (size_t i = init->program.len; !is_unsplit_line && line->words[i] != NULL;
+         i++) {
+        const char *option = is_option(line->words[i - 1]) ? line->words[i - 1] : "";
+        struct command_range range = { .index = i };
+        if (read_word(init, line->words[i], option, &range)) {
+            /* Hydra would show the bound in place of the default, and hide its type. */
+            range.is_omitted = range.is_assignment && option[0] == '\0'
+                               && (has_entry_point || range.kind == RANGE_INTERVAL);
+            vec_push(&init->ranges.list, range);
+        }
+    }
+    rewrite(init);
 }
 
 void command_ranges_sort(struct inference *init)
@@ -167,8 +189,25 @@ static struct setting *find_owner(struct inference *init,
     return NULL;
 }
 
+static void set_range(struct setting *setting, const struct command_range *range)
+{
+    setting->range = range->text;
+    setting->is_axis =
+        range->kind != RANGE_INTERVAL
+        && finds(
+            "(?i)(^-*|\\.)(data_?set|data|task|env)([._-](name|id|str|dir|path))?$",
+            str_from(setting->flag));
+}
+
 enum err_code command_ranges_assign(struct inference *init, struct err *err)
 {
+    for (size_t i = 0; i < init->ranges.variables.len; i++) {
+        const struct command_range *range = &init->ranges.variables.ptr[i];
+        struct setting variable = setting_named(&init->settings, str_from(range->name));
+        variable.form = FORM_ENTRY;
+        variable.is_undeclared = !str_contains(strbuf_str(&init->source), range->name);
+        set_range(settings_add(&init->settings, &variable), range);
+    }
     for (size_t i = 0; i < init->ranges.list.len; i++) {
         const struct command_range *range = &init->ranges.list.ptr[i];
         struct setting *setting = range->is_omitted
@@ -180,12 +219,7 @@ enum err_code command_ranges_assign(struct inference *init, struct err *err)
                            "setting; `winnow init` without it lists the settings",
                            init->line.words[range->index]);
         }
-        setting->range = range->text;
-        setting->is_axis =
-            range->kind != RANGE_INTERVAL
-            && finds(
-                "(?i)(^-*|\\.)(data_?set|data|task|env)([._-](name|id|str|dir|path))?$",
-                str_from(setting->flag));
+        set_range(setting, range);
         setting->many = false;
         setting->assigned = NULL;
         if (!range->is_omitted) {
@@ -199,4 +233,18 @@ enum err_code command_ranges_assign(struct inference *init, struct err *err)
         }
     }
     return ERR_OK;
+}
+
+void command_ranges_pass_variables(struct inference *init)
+{
+    for (size_t i = 0; i < init->ranges.variables.len; i++) {
+        const struct command_range *range = &init->ranges.variables.ptr[i];
+        const struct setting *setting =
+            settings_find(&init->settings, str_from(range->name));
+        const char *value =
+            text_or(setting->assigned, draft_keep(&init->draft, "{%s}", range->name));
+        const char *pattern = draft_keep(&init->draft, "%s=%s", range->name, value);
+        init->line.environment.ptr[range->index] = pattern;
+        vec_push(&init->line.patterns, pattern);
+    }
 }

@@ -306,7 +306,7 @@ bool draft_has_title(struct str text, const char *title)
 {
     AUTO_STRBUF struct strbuf comment = STRBUF_INIT(YAML_BYTES_MAX);
     print_comment(str_from(title), &comment);
-    return str_starts(text, strbuf_str(&comment));
+    return str_contains(text, strbuf_cstr(&comment));
 }
 
 void draft_make_matrix(struct draft *draft)

@@ -22,6 +22,7 @@ static void init_fini(struct inference *init)
     vec_fini(&init->given.list);
     vec_fini(&init->ranges.list);
     vec_fini(&init->ranges.words);
+    vec_fini(&init->ranges.variables);
     vec_fini(&init->metrics);
 }
 
@@ -111,7 +112,7 @@ static enum err_code check_searched(struct inference *init, struct err *err)
     if (init->mlproject.len > 0 && init->draft.space.len > 0) {
         return ERR_OK; /* it may have only parameters to fill in */
     }
-    if (init->ranges.list.len > 0) {
+    if (init->result->has_ranges) {
         return ERR_OK;
     }
     if (init->imports_dynamically && init->input.is_tried
@@ -191,7 +192,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     }
     constants_read(init);
     if ((init->input.is_reviewed
-         || (init->ignores_arguments && init->ranges.list.len > 0))
+         || (init->ignores_arguments && init->result->has_ranges))
         && init->config == NULL && !init->is_hydra
         && !has_hyperparameter(&init->settings)) {
         config_draft_read(init, true);
@@ -212,6 +213,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
         return err->code;
     }
     seed_draft(init);
+    command_ranges_pass_variables(init);
     config_draft_write(init);
     name_sweep(init);
     return command_draft(init, err);
@@ -366,7 +368,7 @@ static const char *budget_text(struct inference *init)
 static void draft_search(struct inference *init, bool has_curve)
 {
     struct draft *draft = &init->draft;
-    bool has_only_lists = init->ranges.list.len > 0 && !init->needs_sampler;
+    bool has_only_lists = init->result->has_ranges && !init->needs_sampler;
     size_t tuned = 0;
     for (size_t i = 0; i < draft->space.len; i++) {
         const struct draft_row *row = &draft->space.ptr[i];
@@ -454,7 +456,6 @@ static enum err_code print_result(struct inference *init, struct err *err)
     if (draft->is_fixed && draft->space.len > 0) {
         strbuf_adds(&flat, "search: {sampler: grid}\n");
     }
-    result->has_ranges = init->ranges.list.len > 0;
     if ((draft->space.len > 0 || result->has_ranges)
         && sweep_check_parse(strbuf_str(&flat), strbuf_str(&init->mlproject),
                              &result->spec, err)

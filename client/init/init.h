@@ -91,7 +91,7 @@ void draft_add_project(struct draft *draft, const char *keys, bool is_isolated);
 void draft_print(const struct draft *draft, struct strbuf *out);
 /* Moves the parameters that have an `axis` from the space to `matrix`. */
 void draft_make_matrix(struct draft *draft);
-/* Whether the text of a file begins with this paragraph of `title`. */
+/* Whether the text of a file has this paragraph of `title`. */
 bool draft_has_title(struct str text, const char *title);
 
 /* ---- find.c: one-off regular expression searches and bracket matching in short

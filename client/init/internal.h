@@ -54,13 +54,15 @@ struct shell_line {
     struct str before, after;      /* the rest of the shell's line */
     VEC(char *) parsed;            /* the words between them */
     VEC(const char *) expanded;    /* those that the shell expands, as typed */
+    VEC(const char *) patterns;    /* the assignments that have a placeholder */
     bool is_from_script;           /* it was the only command of a shell script */
 };
 
 /* The index of LINE in `sh -c LINE`; 0 for other commands. */
 size_t shell_line_index(char *const *words);
-/* Fills in a zeroed *line for the Python command that follows `skip` others. If there
- * is none, returns false, and only leading assignments are split off. */
+/* Fills in a zeroed *line for the command, with Python or a range, that follows `skip`
+ * others. If there is none, returns false, and only leading assignments are split off.
+ */
 bool shell_line_split(struct draft *draft,
                       char *const *command,
                       size_t skip,
@@ -102,7 +104,8 @@ struct command_range {
 
 struct command_ranges {
     VEC(struct command_range) list;
-    VEC(char *) words; /* of the program */
+    VEC(struct command_range) variables; /* their `index` is in the environment */
+    VEC(char *) words;                   /* of the program */
 };
 
 struct inference {
@@ -148,6 +151,9 @@ void command_ranges_find(struct inference *init, bool has_entry_point);
 void command_ranges_sort(struct inference *init);
 /* Once all settings are known, sets their `range`. */
 enum err_code command_ranges_assign(struct inference *init, struct err *err) MUST_USE;
+
+/* Once the seed is known, puts placeholders into the variables before the command. */
+void command_ranges_pass_variables(struct inference *init);
 
 /* wrapper.c: makes the values that a shell script passes the defaults. */
 void wrapper_read(struct inference *init);

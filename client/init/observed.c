@@ -40,7 +40,7 @@ void observed_delivery(struct inference *init,
     }
     bool is_doubtful = setting->is_undeclared && setting->key == NULL
                        && strcmp(status, "confirmed") != 0;
-    if (is_doubtful && init->drops_options) {
+    if (is_doubtful && init->drops_options && setting->form != FORM_ENTRY) {
         vec_push(&init->draft.command_notes,
                  draft_keep(&init->draft,
                             DRAFT_CHECK "%s may not reach the program: add \"$@\" to "

@@ -2,11 +2,18 @@
 /* seed_draft.c – turns the program's seed into `repeats`. */
 #include "client/init/internal.h"
 
-/* Of several, only a plain `seed` is known to be the main one. */
+/* Of several, only a listed one or a plain `seed` is known to be the main one. */
 static struct setting *find_seed(const struct settings *settings)
 {
     struct setting *found = NULL;
     size_t count = 0;
+    for (size_t i = 0; i < settings->list.len; i++) {
+        struct setting *setting = &settings->list.ptr[i];
+        if (setting->range != NULL
+            && meaning_has_name(setting, "*seed random_state seed_everything")) {
+            return setting;
+        }
+    }
     for (size_t i = 0; i < settings->list.len; i++) {
         struct setting *setting = &settings->list.ptr[i];
         if (str_eq_nocase_c(str_from(setting->flag + strspn(setting->flag, "-")),

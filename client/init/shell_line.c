@@ -91,14 +91,28 @@ static bool starts_python(char *const *words)
     return script_is_file(words[0]);
 }
 
+static bool has_range(char *const *words)
+{
+    for (; *words != NULL; words++) {
+        const char *equals = strchr(*words, '=');
+        AUTO_RANGE_TEXT struct range_text range =
+            range_text_parse(str_from(equals != NULL ? equals + 1 : *words));
+        if (range.kind == RANGE_INTERVAL || range.kind == RANGE_CHOICE) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* After `cd`, the program's files would be looked for in the wrong directory. */
 static bool
-find_python(struct draft *draft, struct shell_line *line, struct str text, size_t skip)
+find_program(struct draft *draft, struct shell_line *line, struct str text, size_t skip)
 {
     for (size_t from = 0; shell_line_next(draft, line, text, from)
                           && strcmp(line->parsed.ptr[0], "cd") != 0;
          from = text.len - line->after.len) {
-        if (starts_python(line->parsed.ptr) && skip-- == 0) {
+        if ((starts_python(line->parsed.ptr) || has_range(line->parsed.ptr))
+            && skip-- == 0) {
             return true;
         }
     }
@@ -135,8 +149,8 @@ bool shell_line_split(struct draft *draft,
     bool is_script = !is_quoted && at == 0;
     line->words = words;
     line->outer_len = line->environment.len;
-    if (!find_python(draft, line,
-                     is_script ? read_script(draft, words) : str_from(words[at]), skip)
+    if (!find_program(draft, line,
+                      is_script ? read_script(draft, words) : str_from(words[at]), skip)
         || (at > 0 && words[at + 1] != NULL) || (is_script && !is_only_command(line))) {
         return false;
     }
@@ -154,13 +168,14 @@ bool shell_line_split(struct draft *draft,
 
 /* ---- writing ---- */
 
-static void add_assignments(struct draft *draft, const char *const *words, size_t len)
+/* Those that precede the shell. */
+static void add_assignments(const struct shell_line *line, struct draft *draft)
 {
-    if (len > 0) {
+    if (line->outer_len > 0) {
         draft_add_word(draft, STR_LIT("env"));
     }
-    for (size_t i = 0; i < len; i++) {
-        draft_add_word(draft, str_from(words[i]));
+    for (size_t i = 0; i < line->outer_len; i++) {
+        shell_line_add_word(line, draft, line->environment.ptr[i]);
     }
 }
 
@@ -184,6 +199,8 @@ void shell_line_add_word(const struct shell_line *line,
         && text_is_one_of(word, line->expanded.ptr, line->expanded.len)) {
         add_literal(str_from(word), &text);
         draft_add_template(draft, strbuf_cstr(&text));
+    } else if (text_is_one_of(word, line->patterns.ptr, line->patterns.len)) {
+        draft_add_pattern(draft, word);
     } else {
         draft_add_word(draft, str_from(word));
     }
@@ -192,7 +209,7 @@ void shell_line_add_word(const struct shell_line *line,
 void shell_line_begin(const struct shell_line *line, struct draft *draft)
 {
     if (line->shell.len == 0) {
-        add_assignments(draft, line->environment.ptr, line->outer_len);
+        add_assignments(line, draft);
     } else if (line->environment.len > line->outer_len) {
         draft_add_word(draft, STR_LIT("env"));
         for (size_t i = line->outer_len; i < line->environment.len; i++) {
@@ -213,7 +230,7 @@ void shell_line_end(const struct shell_line *line, struct draft *draft)
     }
     add_literal(line->after, &text);
     vec_reset(&draft->words);
-    add_assignments(draft, line->environment.ptr, line->outer_len);
+    add_assignments(line, draft);
     for (size_t i = 0; i < line->shell.len; i++) {
         draft_add_word(draft, str_from(line->shell.ptr[i]));
     }
@@ -226,4 +243,5 @@ void shell_line_fini(struct shell_line *line)
     vec_fini(&line->shell);
     vec_fini(&line->parsed);
     vec_fini(&line->expanded);
+    vec_fini(&line->patterns);
 }

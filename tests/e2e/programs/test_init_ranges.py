@@ -92,6 +92,15 @@ def shell_scripts(lab):
     equal(received(lab), [])
 
 
+def variables_and_shell_lines(lab):
+    lab.write("run.sh", 'echo "path=$PYTHONPATH"\npython3 train.py --lr $LR --seed $SEED "$@"\n')
+    init(lab, RUN + "'LR=choice(0.1,0.2)' SEED=3,4 sh run.sh")
+    equal(sorted(row[2:] for row in received(lab)), list(itertools.product("34", ("0.1", "0.2"))))
+    assert "winnow-try" not in lab.winnow("logs", "last/0").out
+    lab.write("fit.sh", "echo loss=$2\n")
+    assert "fit.sh -c {c} && ls" in init(lab, "-o - sh -c 'sh fit.sh -c 0.1..1 && ls'").out
+
+
 def set_takes_ranges(lab):
     init(lab, "python3 train.py --lr 1e-4..1e-2 -b 8,16")
     for item, parts in (("lr=0.1..0.2", ("[0.1, 0.2]", "log")), ("lr=1,2,3", ("[1, 2, 3]",)),
@@ -102,4 +111,4 @@ def set_takes_ranges(lab):
 
 
 main(ranges_and_values, constants_by_name, a_grid_runs_once, only_seeds, more_trials_continue,
-     shell_scripts, set_takes_ranges)
+     shell_scripts, variables_and_shell_lines, set_takes_ranges)
