@@ -44,7 +44,7 @@
 /* What is said of a program that holds its output back. */
 #define BUFFERING_ADVICE                                                               \
     "this delays early stopping and progress; make the program flush its output "      \
-    "after each line (see docs/reference/metrics.md)"
+    "after each line (see `winnow docs reference/metrics`)"
 
 /* Without a coordinator the log must outlive the agent by itself. */
 static void log_write(struct trial *trial, const char *bytes, size_t n)

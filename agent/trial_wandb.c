@@ -10,7 +10,7 @@
 #include "core/spec/sweep_spec.h"
 #include "metrics/state/state.h"
 
-#define GUIDE " (see docs/guides/frameworks.md)"
+#define GUIDE " (see `winnow docs guides/frameworks`)"
 
 enum wandb_warning {
     WARNING_NO_RUN,

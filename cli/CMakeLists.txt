@@ -22,6 +22,14 @@ set_source_files_properties(top/screen.c PROPERTIES
   COMPILE_OPTIONS "$<TARGET_PROPERTY:PkgConfig::ncurses,INTERFACE_COMPILE_OPTIONS>"
   INCLUDE_DIRECTORIES "$<TARGET_PROPERTY:PkgConfig::ncurses,INTERFACE_INCLUDE_DIRECTORIES>")
 
+# The manual, for cmd_docs.c.
+include(Embed)
+file(GLOB_RECURSE pages CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/docs/*.md")
+embed_files(OUTPUT "${CMAKE_CURRENT_BINARY_DIR}/docs_tree.c" PREFIX docs_tree
+  ROOT "${PROJECT_SOURCE_DIR}/docs" FILES ${pages})
+add_library(docs_tree STATIC "${CMAKE_CURRENT_BINARY_DIR}/docs_tree.c")
+target_link_libraries(cli PRIVATE docs_tree)
+
 add_executable(winnow main.c)
 target_link_libraries(winnow PRIVATE cli)
 # As an installation has them in share/winnow/pools.

@@ -264,7 +264,7 @@ const struct verb cli_users = {
     .options = OPTS(QUERY_OPTIONS), SUBCOMMANDS(user_subcommands),
     .summary = "List, add, change or remove users",
     .text = "New users can read everything that is not hidden, and create experiments and\n"
-            "models. Submitting sweeps needs RUN. See docs/guides/teams.md.\n",
+            "models. Submitting sweeps needs RUN. See `winnow docs guides/teams`.\n",
     .example = "  winnow users add alice --groups lab\n"
                "  winnow users set alice --account alice\n",
 };

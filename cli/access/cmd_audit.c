@@ -124,7 +124,7 @@ const struct verb cli_audit = {
     .text = "Lists changes of the registry, users, tokens and grants, deletions, and the\n"
             "control of sweeps, as far as you may read their objects. OBJECT is model:NAME,\n"
             "sweep:NAME, experiment:NAME, user:NAME and so on, and may contain '*'.\n"
-            "See docs/guides/teams.md.\n",
+            "See `winnow docs guides/teams`.\n",
     .example = "  winnow audit model:digits\n"
                "  winnow audit --user alice --action 'sweeps/*' --since 7d\n",
 };

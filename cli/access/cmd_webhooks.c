@@ -101,7 +101,7 @@ const struct verb cli_webhooks = {
     .options = OPTS(QUERY_OPTIONS), SUBCOMMANDS(subcommands),
     .summary = "List, add or remove webhooks for registry changes",
     .text = "The coordinator posts each change in order, and retries until it is accepted.\n"
-            "Only admins may use this command. See docs/guides/teams.md.\n",
+            "Only admins may use this command. See `winnow docs guides/teams`.\n",
     .example = "  winnow webhooks add deploy https://ci.example.org/hook --model digits\n",
 };
 /* clang-format on */

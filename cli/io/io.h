@@ -465,7 +465,8 @@ int cmd_feature_importance(const struct opts *opts);
     "Filters use MLflow's search syntax. Conditions are joined by AND, and compare\n" \
     "metrics.NAME, params.NAME, tags.NAME or an attribute (status, start_time, state,\n" \
     "value, …) with = != > >= < <= LIKE ILIKE IN or IS NULL. Put strings in quotes,\n" \
-    "and names with special characters in backticks. See docs/reference/search.md.\n\n"
+    "and names with special characters in backticks.\n" \
+    "See `winnow docs reference/search`.\n\n"
 
 #define TABLE_TEXT \
     "Values that are the same in all rows are printed above the table, and columns\n" \

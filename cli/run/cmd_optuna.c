@@ -231,7 +231,7 @@ const struct verb cli_optuna = {
                "  --new                  start again instead of resuming\n"
                "  -- WORD...             arguments for sbatch or the like, up to PYTHON or a .py file\n\n"
                "PYTHON needs Optuna 3.1 or later (default: $WINNOW_PYTHON, or python3 in PATH).\n"
-               "See docs/reference/optuna.md for the supported samplers and the limits.\n\n"
+               "See `winnow docs reference/optuna` for the supported samplers and the limits.\n\n"
                "Exit status: that of the script; 2 unsupported script or options; 130\n"
                "interrupted.\n",
     .example = "  winnow optuna tune.py --data digits\n"

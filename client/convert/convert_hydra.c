@@ -459,7 +459,7 @@ static void warn_of_unused_settings(struct hydra *h)
     if (launcher[0] != '\0' && strstr(launcher, "basic") == NULL) {
         conversion_warn(h->c, "hydra/launcher",
                         "not converted; use `winnow run` with --slots or --pool, see "
-                        "docs/guides/pools.md");
+                        "`winnow docs guides/pools`");
     }
 }
 

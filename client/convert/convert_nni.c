@@ -374,7 +374,7 @@ static void add_project(struct nni *n)
     if (strcmp(service, "local") != 0) {
         conversion_warn(n->c, "trainingService",
                         "not converted; run `winnow agent` on those machines, see "
-                        "docs/guides/cluster.md");
+                        "`winnow docs guides/cluster`");
     }
 }
 

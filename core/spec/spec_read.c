@@ -5,6 +5,7 @@
 
 #include "base/json.h"
 #include "base/pattern.h"
+#include "core/spec/spec_schema.h"
 
 #include <inttypes.h>
 #include <math.h>
@@ -15,6 +16,39 @@ enum {
     QUOTE_BYTES_MAX = 40,
     LIST_BYTES_MAX = 120
 };
+
+/* ---- the trace, from which the JSON Schema is made ---- */
+
+static bool is_traced(struct spec_item item)
+{
+    return item.node != NULL && item.r->trace != NULL
+           && item.node->line == item.r->trace->line && item.node->col == 1;
+}
+
+static void trace_type(struct spec_item item, unsigned types)
+{
+    if (is_traced(item)) {
+        item.r->trace->types |= types;
+    }
+}
+
+static void
+trace_keys(struct spec_item map, const char *const *keys, size_t len, bool are_all)
+{
+    for (size_t i = 0; is_traced(map) && i < len; i++) {
+        json_put_bool(map.r->trace->keys, keys[i], true);
+        map.r->trace->has_all_keys |= are_all;
+    }
+}
+
+static void
+trace_words(struct spec_item item, const char *const *words, size_t len, bool are_all)
+{
+    for (size_t i = 0; is_traced(item) && i < len; i++) {
+        json_put_bool(item.r->trace->words, words[i], true);
+        item.r->trace->has_all_words |= are_all;
+    }
+}
 
 /* ---- faults ---- */
 
@@ -61,6 +95,9 @@ bool spec_fail(struct spec_item item, const char *fmt, ...)
     int len = vsnprintf(text, sizeof text, fmt, args);
     va_end(args);
     ASSERT(len >= 0);
+    if (is_traced(item)) {
+        item.r->trace->is_refused = true;
+    }
     yaml_err(&fault, item.r->source, item.node, "%s", text);
     return spec_fail_as(item.r, &fault);
 }
@@ -155,6 +192,7 @@ bool spec_has_value(struct spec_item item)
 
 bool spec_is(struct spec_item item, const char *word)
 {
+    trace_words(item, &word, 1, false);
     return item.node != NULL && item.node->kind == YAML_SCALAR
            && strcmp(item.node->text, word) == 0;
 }
@@ -226,6 +264,7 @@ bool spec_unknown(struct spec_item item,
                   const char *const *candidates,
                   size_t candidates_len)
 {
+    trace_words(item, candidates, candidates_len, true);
     return fail_unknown(item, kind, "", candidates, candidates_len);
 }
 
@@ -256,6 +295,7 @@ place_name(struct spec_item map, const char *before, char buf[ERR_MSG_SIZE])
 
 static bool is_map(struct spec_item item)
 {
+    trace_type(item, SPEC_MAP);
     char place[ERR_MSG_SIZE];
     char found[SPEC_DESCRIBE_SIZE];
     if (item.node == NULL || item.node->kind == YAML_MAP) {
@@ -267,6 +307,7 @@ static bool is_map(struct spec_item item)
 
 bool spec_known_keys(struct spec_item item, const char *const *keys, size_t keys_len)
 {
+    trace_keys(item, keys, keys_len, true);
     char place[ERR_MSG_SIZE];
     if (!is_map(item)) {
         return false;
@@ -296,6 +337,7 @@ struct spec_map spec_map(struct spec_item item)
 
 struct spec_item spec_key(struct spec_map *map, const char *key)
 {
+    trace_keys(map->item, &key, 1, false);
     struct spec_item item = spec_get(map->item, key);
     if (find_word(key, map->keys, map->keys_len, SIZE_MAX) == SIZE_MAX) {
         ASSERT(map->keys_len < SPEC_KEYS_MAX);
@@ -369,6 +411,7 @@ static bool expected(struct spec_item item, const char *wanted)
 
 bool spec_list(struct spec_item item, size_t len_max)
 {
+    trace_type(item, SPEC_LIST);
     char name[ERR_MSG_SIZE];
     if (item.node == NULL) {
         return false;
@@ -385,6 +428,7 @@ bool spec_list(struct spec_item item, size_t len_max)
 
 bool spec_text(struct spec_item item, const char **out)
 {
+    trace_type(item, SPEC_STRING | SPEC_NUMBER);
     if (item.node == NULL) {
         return false;
     }
@@ -437,6 +481,7 @@ bool spec_path_climbs(const char *path)
 
 bool spec_f64(struct spec_item item, double *out)
 {
+    trace_type(item, SPEC_NUMBER);
     double value = 0.0;
     if (item.node == NULL) {
         return false;
@@ -453,6 +498,7 @@ bool spec_f64(struct spec_item item, double *out)
 
 bool spec_u32(struct spec_item item, uint32_t min, uint32_t max, uint32_t *out)
 {
+    trace_type(item, SPEC_INTEGER);
     int64_t value = 0;
     char wanted[64];
     if (item.node == NULL) {
@@ -470,6 +516,7 @@ bool spec_u32(struct spec_item item, uint32_t min, uint32_t max, uint32_t *out)
 
 bool spec_bool(struct spec_item item, bool *out)
 {
+    trace_type(item, SPEC_BOOLEAN);
     return item.node != NULL
            && (yaml_as_bool(item.node, out) == ERR_OK
                || expected(item, "true or false"));
@@ -477,6 +524,7 @@ bool spec_bool(struct spec_item item, bool *out)
 
 void spec_size(struct spec_item item, uint64_t *bytes_out)
 {
+    trace_type(item, SPEC_STRING);
     const struct yaml_node *node = item.node;
     char name[ERR_MSG_SIZE];
     char found[SPEC_DESCRIBE_SIZE];
@@ -492,6 +540,7 @@ void spec_size(struct spec_item item, uint64_t *bytes_out)
 
 bool spec_duration(struct spec_item item, int64_t *ms_out)
 {
+    trace_type(item, SPEC_STRING);
     const struct yaml_node *node = item.node;
     int64_t ms = 0;
     if (node == NULL) {
@@ -510,6 +559,7 @@ bool spec_duration(struct spec_item item, int64_t *ms_out)
 
 bool spec_value(struct spec_item item, struct value *out)
 {
+    trace_type(item, SPEC_SCALAR);
     char name[ERR_MSG_SIZE];
     const struct yaml_node *node = item.node;
     struct value value = { .kind = VALUE_NONE };

@@ -39,6 +39,7 @@ struct spec_reader {
     bool previous_algorithms; /* before SWEEP_RULES 3, see sampler_ops.previous */
     uint32_t rules;           /* SWEEP_RULES that decide the spelling of values */
     const struct input_list *inputs; /* that templates may name; may be NULL */
+    struct spec_trace *trace;        /* see spec_schema.h; may be NULL */
 };
 
 /* A value in the file, and what messages call it: "budget.trials". */

@@ -24,8 +24,10 @@ enum goal spec_read_goal(struct spec_item item, enum goal preset)
     static const char *const others[] = { "minimize", "maximize", "minimise",
                                           "maximise" };
     for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        if (item.node != NULL && item.node->kind == YAML_SCALAR
-            && strcasecmp(item.node->text, others[i]) == 0) {
+        /* spec_is also lists the word in the JSON Schema. */
+        if (spec_is(item, others[i])
+            || (item.node != NULL && item.node->kind == YAML_SCALAR
+                && strcasecmp(item.node->text, others[i]) == 0)) {
             return i % 2 == 0 ? GOAL_MIN : GOAL_MAX;
         }
     }

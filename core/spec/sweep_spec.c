@@ -14,6 +14,7 @@
 #include "core/spec/pool_spec.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_schema.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_sections.h"
 
@@ -254,9 +255,10 @@ static void read_all(struct spec_item root,
     }
 }
 
-enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
-                               struct sweep_spec **spec_out,
-                               struct err *err)
+static enum err_code parse(const struct sweep_spec_input *input,
+                           struct spec_trace *trace,
+                           struct sweep_spec **spec_out,
+                           struct err *err)
 {
     const struct str given = str_from_n(input->text, input->text_len);
     struct yaml_node *AUTO_YAML root = NULL;
@@ -282,6 +284,7 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
                                    .old_rules = rules < 2,
                                    .previous_algorithms = rules < 3,
                                    .rules = rules,
+                                   .trace = trace,
                                    .inputs = &spec->inputs };
     spec->text = mem_strdup(text);
     spec->rules = rules;
@@ -298,6 +301,19 @@ enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
     ASSERT(spec->space != NULL && spec->sampler != NULL);
     *spec_out = spec;
     return ERR_OK;
+}
+
+enum err_code sweep_spec_parse(const struct sweep_spec_input *input,
+                               struct sweep_spec **spec_out,
+                               struct err *err)
+{
+    return parse(input, NULL, spec_out, err);
+}
+
+void sweep_spec_trace(const struct sweep_spec_input *input, struct spec_trace *trace)
+{
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
+    IGNORE_ERR(parse(input, trace, &spec, NULL), "the trace has what matters");
 }
 
 enum err_code sweep_spec_parse_project(const char *text,

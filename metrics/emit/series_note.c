@@ -211,7 +211,7 @@ static void print_note(const struct findings *found, struct strbuf *out)
                          ? ". To select a series, use its name as the metric in the "
                            "sweep file"
                          : ". To read other values, use a `pattern`");
-    strbuf_adds(out, " (see docs/reference/metrics.md)");
+    strbuf_adds(out, " (see `winnow docs reference/metrics`)");
 }
 
 /* If the name leaves the phase open, trials may differ in it. The `warnings` query

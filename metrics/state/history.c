@@ -186,7 +186,7 @@ bool metric_names_resume_warning(const struct metric_names *names,
         const char *doubt = resume_doubt(wanted);
         if (doubt != NULL) {
             note_out->text =
-                mem_printf("warning: '%s' %s (see docs/guides/checkpoints.md)",
+                mem_printf("warning: '%s' %s (see `winnow docs guides/checkpoints`)",
                            wanted->entry->text, doubt);
             note_out->key = str_hash64(str_from(note_out->text));
             return true;

@@ -78,7 +78,7 @@ static void check_request(struct track *t)
         if (!matches_an_action(t->db, action)) {
             db_fail(t->db, ERR_INVALID,
                     "'%.60s' matches no action of the registry, such as "
-                    "registered-models/alias; see docs/reference/audit.md",
+                    "registered-models/alias; see `winnow docs reference/audit`",
                     action);
         }
     }
