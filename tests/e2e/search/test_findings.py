@@ -109,16 +109,19 @@ def noise_and_guess(lab):
 def failed_runs(lab):
     program = ('if ({x} == 1 && r == 2) exit 3; '
                'print "y=" ({x} == 1 && r > 3 ? "nan" : {x} + r / 100)')
-    result = run(lab, "flaky", program, "{x: [1, 2, 3]}", "search: {sampler: grid}\nrepeats: 3")
+    grid = "search: {sampler: grid}\nrepeats: 3"
+    result = run(lab, "all", program.replace("{x} == 1 && ", ""), "{x: [1, 2, 3]}", grid)
     says(result.out, "1 of 3 runs of the best trial, 0, failed")
-    says(lab.winnow("init", "--from", "flaky", "-o", "-").err, "1 of 3 runs of the best trial, 0")
-    equal(lab.json("best", "flaky")["cause"], "1 of 3 runs failed")
+    says(lab.winnow("init", "--from", "all", "-o", "-").err, "1 of 3 runs of the best trial, 0")
+    equal(lab.json("best", "all")["cause"], "1 of 3 runs failed")
+    result = run(lab, "flaky", program, "{x: [1, 2, 3]}", grid)
+    says(result.out, "best trial 1:", "runs left out: 1 failed")
     equal([(row["cause"], row["count"], row["repeats"]) for row in lab.json("failures", "flaky")],
           [("exit status 3", 1, ["0.2"])])
-    result = lab.winnow("confirm", "flaky", "-k", "2", "--repeats", "3", "--http", "none",
+    result = lab.winnow("confirm", "flaky", "-k", "3", "--repeats", "3", "--http", "none",
                         "-o", "json")
     equal([(row["trial"], row["failed"], row["verdict"]) for row in json.loads(result.out)],
-          [(1, 0, "best"), (0, 3, "mostly fails")])
+          [(1, 0, "best"), (2, 0, "worse"), (0, 3, "mostly fails")])
     says(result.err, "trial 0: 3 of 4 repeats failed or diverged")
 
 
