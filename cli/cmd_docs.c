@@ -55,7 +55,7 @@ static int cmd_docs(const struct opts *opts)
 const struct verb cli_docs = {
     .name = "docs", .fn = cmd_docs, .args = "[PAGE]", .args_max = 1,
     .summary = "Print a page of the manual, or list the pages",
-    .text = "The pages are Markdown. PAGE may omit its directory, or be the target of a link.\n",
+    .text = "The pages are Markdown. PAGE may omit its directory, or end in .md, as in a link.\n",
     .example = "  winnow docs how-do-i | less\n"
                "  winnow docs reference/metrics\n",
 };

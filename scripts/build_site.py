@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import argparse
+import html
 import json
 import os
 import re
@@ -80,7 +81,7 @@ def replace_search(site: Path) -> None:
     search = site / "search"
     index = json.loads((search / "search_index.json").read_text(encoding="utf-8"))
     # A page's own entry repeats its sections. Users do not look for benchmarks or internals.
-    sections = [entry for entry in index["docs"]
+    sections = [dict(entry, title=html.unescape(entry["title"])) for entry in index["docs"]
                 if re.match(r"(index|docs/(?!internals)|examples/).*#", entry["location"])]
     (search / "main.js").write_text("", encoding="utf-8")
     (search / "offline.js").write_text(

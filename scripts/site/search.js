@@ -5,7 +5,7 @@ const input = document.getElementById("mkdocs-search-query");
 const results = document.getElementById("mkdocs-search-results");
 
 const index = lunr(function () {
-  this.field("title", { boost: 10 });
+  this.field("title", { boost: 4 });
   this.field("text");
   sections.forEach((section, id) => this.add({ ...section, id }));
 });

@@ -78,7 +78,7 @@ def only_seeds(lab):
 
 def more_trials_continue(lab):
     for trials in (2, 3):
-        init(lab, RUN + f"--trials {trials} --slots=1 python3 train.py --lr 0.1..0.2")
+        init(lab, f"--run --trials {trials} --http=none --slots 1 python3 train.py --lr 0.1..0.2")
         equal([0.1 <= float(row[3]) <= 0.2 for row in received(lab)], [True] * trials)
     assert "needs --run" in init(lab, "--slots 1 python3 train.py", status=2).err
 
