@@ -45,7 +45,8 @@ test("a sweep leads to its table, and a cell to its runs", async () => {
   await assertGrid();
   await page.reload();
   await assertGrid();
-  await page.getByRole("img", { name: /^mean .* by lr$/ }).waitFor();
+  await page.getByRole("img", { name: /^mean .* by lr on .*3$/ }).waitFor();
+  await page.getByRole("img", { name: /^mean .* by lr on .*4$/ }).waitFor();
   await assertAccessible();
   await cell(2322).click();
   const expected = JSON.parse(winnow("trials", "grid", "-o", "json"))
