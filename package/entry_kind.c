@@ -4,6 +4,7 @@
 
 #include <sys/stat.h>
 
+#include "base/sys/cache.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
@@ -21,8 +22,22 @@ bool entry_is_environment(const char *dir)
     return has(dir, "pyvenv.cfg") || has(dir, "conda-meta");
 }
 
+/* It holds unpacked snapshots, so each snapshot with it would be twice the last. */
+static bool is_own_cache(const char *dir)
+{
+    AUTO_FREE char *root = cache_root_default(".");
+    struct stat ours;
+    struct stat found;
+    return root[0] == '/' && strcmp(text_base_name(dir), text_base_name(root)) == 0
+           && stat(root, &ours) == 0 && stat(dir, &found) == 0
+           && ours.st_dev == found.st_dev && ours.st_ino == found.st_ino;
+}
+
 bool entry_is_home(const char *dir)
 {
+    if (is_own_cache(dir)) {
+        return true;
+    }
     return has(dir, "lock")
                ? has(dir, "store.db") || has(dir, "identity") || has(dir, "winnow.key")
                : has(dir, "journal/lease") && has(dir, "store.db");

@@ -3,6 +3,7 @@
 
 import itertools
 import shlex
+from pathlib import Path
 
 from lab import equal, main
 
@@ -77,9 +78,14 @@ def only_seeds(lab):
 
 
 def more_trials_continue(lab):
+    lab.write("train.py", TRAIN % lab.path("received.log"))
     for trials in (2, 3):
-        init(lab, f"--run --trials {trials} --http=none --slots 1 python3 train.py --lr 0.1..0.2")
+        lab.winnow("init", "--run", "--trials", str(trials), "--http=none", "--slots", "1",
+                   "python3", "train.py", "--lr", "0.1..0.2")
         equal([0.1 <= float(row[3]) <= 0.2 for row in received(lab)], [True] * trials)
+    # The lab's cache is inside its project.
+    snapshots = Path(lab.path("cache/winnow/projects"))
+    equal({file.name for file in snapshots.rglob("*.py")}, {"train.py"})
     assert "needs --run" in init(lab, "--slots 1 python3 train.py", status=2).err
 
 
