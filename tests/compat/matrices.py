@@ -7,7 +7,7 @@ from homes import LOSS, RUN, TRAIN, sweep_file
 MATRIX = LOSS + """\
 command: sh count.sh {x} {depth} {dataset} {seed} [ --heads {heads} ]
 space: {x: {float: [0, 5]}}
-search: {sampler: random}
+search: {sampler: random, seed: 1}
 budget: {trials: 2}
 repeats: {seeds: [%s]}
 matrix:
