@@ -2,6 +2,7 @@
 """Agents that join with a token: each gets a key of its own, which outlives the token and
 all restarts; and whoever may not join hears why, as does the coordinator's log."""
 
+import contextlib
 import os
 import re
 import shutil
@@ -145,6 +146,14 @@ def guests_only_join(lab):
     lab.fails("agent", "--join", token, "--key", "x.key", says="--key cannot be used")
 
 
+def open_files(folder):
+    found = set()
+    for name in os.listdir(folder):
+        with contextlib.suppress(FileNotFoundError):
+            found.add(os.readlink(os.path.join(folder, name)))
+    return found
+
+
 def too_many_files(lab):
     """Connections never take the descriptors that the store needs."""
     lab.winnow("keygen", "me")
@@ -155,9 +164,9 @@ def too_many_files(lab):
     files = f"/proc/{coordinator.pid}/fd"
     silent = []
     while len(os.listdir(files)) < 90:
-        before = len(os.listdir(files))
+        before = open_files(files)  # not their number, as that of `invite` may close meanwhile
         silent.append(socket.create_connection(("127.0.0.1", port)))
-        wait_for("it to be accepted", lambda: len(os.listdir(files)) > before)
+        wait_for("it to be accepted", lambda: open_files(files) - before)
     agent = join(lab, "a", token)
     agent.wait_err("has reached its connection limit")
     coordinator.wait_err("connection_refused .*100 open files")
