@@ -306,7 +306,13 @@ bool draft_has_title(struct str text, const char *title)
 {
     AUTO_STRBUF struct strbuf comment = STRBUF_INIT(YAML_BYTES_MAX);
     print_comment(str_from(title), &comment);
-    return str_contains(text, strbuf_cstr(&comment));
+    AUTO_STRBUF struct strbuf plain = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.ptr[i] != '\r') {
+            strbuf_addc(&plain, text.ptr[i]);
+        }
+    }
+    return str_contains(strbuf_str(&plain), strbuf_cstr(&comment));
 }
 
 void draft_make_matrix(struct draft *draft)

@@ -67,6 +67,7 @@ def constants_by_name(lab):
 def a_grid_runs_once(lab):
     line = RUN + "python3 train.py --dataset a,b --opt adam,sgd --seed 1,2"
     assert "4 trials in 8 runs" in init(lab, line).err
+    lab.write("sweep.yaml", "# mine\n" + lab.read("sweep.yaml").replace("\n", "\r\n"))
     init(lab, line)
     equal(sorted(received(lab)), list(itertools.product("ab", ("adam", "sgd"), "12", ["0.005"])))
     assert "not from this command" in init(lab, line + ",3", status=2).err
