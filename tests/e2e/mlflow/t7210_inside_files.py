@@ -175,8 +175,9 @@ def main():
     equal(trial["attempts"], 1)
 
     check_past_the_agent(url, trial["run_id"])
+    wait_for("the logged model", lambda: len(lab.json("artifacts", "files/0")) > 2)
     own = [(f["path"], f["size"]) for f in lab.json("artifacts", "files/0")]
-    equal(own, [("late", 4), ("same", 7)])
+    equal(own, [("late", 4), ("same", 7), ("model/MLmodel", 7)])
     run = trial["run_id"]
     for depth in range(3):
         found = client.post("runs/search", experiment_ids=["0"],
