@@ -140,7 +140,7 @@ static void ranges_are_offered_and_typed(void **state)
         { SETTING_FLOAT, "1", "1e-3, 0.5", "{choice: [1e-3, 0.5]}" },
         { SETTING_FLOAT, "1", "2..1", NULL },
         { SETTING_FLOAT, "1", "a,b", NULL },
-        { SETTING_TEXT, "[8]", "[64,32],[128]", "{choice: [[64,32],[128]]}" },
+        { SETTING_TEXT, "[8]", "[64,32],[128]", "{choice: [[64,32], [128]]}" },
         { SETTING_INT, "1", "2..8 log", "{int: [2, 8], scale: log}" },
         { SETTING_INT, "1", "0.5..8", NULL },
         { SETTING_ANY, "0.5", "0..1", "{float: [0, 1]}" },
