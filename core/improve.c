@@ -72,6 +72,16 @@ void improve_forget(struct improvements *self, uint32_t trial)
     self->list.len = kept;
 }
 
+void improve_forget_overtaken(struct improvements *self, struct improvement best)
+{
+    for (; self->list.len > 0; self->list.len--) {
+        const struct improvement *last = &self->list.ptr[self->list.len - 1];
+        if (last->trial == best.trial || last->loss > best.loss) {
+            return;
+        }
+    }
+}
+
 /* The best one when so many trials were done; NULL: none yet. */
 static const struct improvement *best_at(const struct improvements *self, uint32_t done)
 {

@@ -44,6 +44,8 @@ void improve_add_front(struct improvements *self,
 
 /* Discards the result of a trial that runs again. */
 void improve_forget(struct improvements *self, uint32_t trial);
+/* Discards the results that rank behind `best` although their loss is no higher. */
+void improve_forget_overtaken(struct improvements *self, struct improvement best);
 
 /* The base of a relative gain: the magnitude of the best result or, if larger, its lead
  * over the best of the first ten trials. That keeps 0.1 % meaningful for results near

@@ -126,7 +126,8 @@ struct rec_note {
  *   8  files may have `project.workdir`, `project.writes` and `repeats.seeds`; a
  *      metric that a file has is not read from the output
  *   9  files may have `project.freeze`; samplers do not learn from a trial that ran out
- *      of GPU memory because of others (its record marks that)
+ *      of GPU memory because of others (its record marks that); patience starts
+ *      again when a trial overtakes one with failed seeds
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 9u

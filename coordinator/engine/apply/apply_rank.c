@@ -174,14 +174,9 @@ void trial_improves(const struct trial *trial)
     if (sweep->spec->more_len == 0 && sweep->best == trial) {
         found.loss = objective_loss(&sweep->spec->objective, trial->value);
         /* It may have overtaken better values of trials with failed seeds. */
-        while (sweep->rules >= 9 && sweep->spec->repeats.most > 1
-               && !trial_is_confirmed(trial) && improved->list.len > 0) {
-            const struct improvement *last =
-                &improved->list.ptr[improved->list.len - 1];
-            if (last->trial == trial->number || last->loss > found.loss) {
-                break;
-            }
-            improved->list.len--;
+        if (sweep->rules >= 9 && sweep->spec->repeats.most > 1
+            && !trial_is_confirmed(trial)) {
+            improve_forget_overtaken(improved, found);
         }
         improve_add(improved, found);
     } else if (sweep->spec->more_len > 0 && keep_is_news(trial)) {

@@ -84,6 +84,26 @@ static void a_late_best_goes_on(void **state)
     rig_fini(&rig);
 }
 
+static void overtaking_a_trial_with_a_failed_seed_is_an_improvement(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    begin(&rig, 1, HEAD "repeats: 3\nbudget: {patience: 2}\n");
+    for (size_t i = 0; i < rig_count(&rig, TO_AGENT_ASSIGN); i++) {
+        const struct attempt_key run =
+            rig_message(&rig, TO_AGENT_ASSIGN, i)->as.assign.key;
+        if (run.trial == run_number(0, 3)) {
+            rig_ended(&rig, 1, run, 1, END_FAILED);
+        } else {
+            rig_whole(&rig, 1, run, "acc", 9.0 - run_of_number(run.trial).trial);
+        }
+    }
+    assert_int_equal(rig_summary(&rig, "last").counts[TRIAL_FINISHED], 4);
+    assert_int_equal(rig_summary(&rig, "last").best_trial, 1);
+    expect(&rig, SWEEP_FINISHED, "the last 2 trials brought nothing better");
+    rig_fini(&rig);
+}
+
 static void small_gains_do_not_count(void **state)
 {
     UNUSED(state);
@@ -148,9 +168,12 @@ static void agents_read_what_they_know(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(ends_and_goes_on_with_more), TEST(a_late_best_goes_on),
-        TEST(small_gains_do_not_count),   TEST(fronts_have_patience_too),
+        TEST(ends_and_goes_on_with_more),
+        TEST(a_late_best_goes_on),
+        TEST(small_gains_do_not_count),
+        TEST(fronts_have_patience_too),
         TEST(agents_read_what_they_know),
+        TEST(overtaking_a_trial_with_a_failed_seed_is_an_improvement),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
