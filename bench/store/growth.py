@@ -4,6 +4,7 @@
 
 import argparse
 import os
+import statistics
 import tempfile
 from pathlib import Path
 
@@ -59,14 +60,24 @@ def measure(sweep: str, top: Path) -> dict[str, float]:
     return figures
 
 
+def medians(sweeps: list[str], rounds: int) -> list[dict[str, float]]:
+    """The sweeps take turns, so that a slow minute of the machine affects them alike."""
+    samples: dict[str, list[dict[str, float]]] = {sweep: [] for sweep in sweeps}
+    for sweep in sweeps * rounds:
+        with tempfile.TemporaryDirectory() as top:
+            samples[sweep].append(measure(sweep, Path(top)))
+    return [{name: statistics.median(row[name] for row in rows) for name in rows[0]}
+            for rows in samples.values()]
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="build directory")
-    os.environ["WINNOW"] = str(parser.parse_args().build.resolve() / "winnow")
+    parser.add_argument("--rounds", type=int, default=3)
+    options = parser.parse_args()
+    os.environ["WINNOW"] = str(options.build.resolve() / "winnow")
     for unit, sweep, size in ("points", with_points, 1_000_000), ("cells", with_cells, 100):
-        with tempfile.TemporaryDirectory() as first, tempfile.TemporaryDirectory() as second:
-            small = measure(sweep(size), Path(first))
-            large = measure(sweep(10 * size), Path(second))
+        small, large = medians([sweep(size), sweep(10 * size)], options.rounds)
         print(f"| | {size:,} {unit} | {10 * size:,} | ratio |\n| --- | --- | --- | --- |")
         for name, value in small.items():
             ratio = f"{large[name] / value:.1f}" if value else "-"
