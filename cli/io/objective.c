@@ -179,21 +179,3 @@ bool objective_say_best_mean(struct look *look, const char *ref)
     }
     return json_str(subject, "best_mean") != NULL;
 }
-
-void results_put_table_options(const struct opts *opts, json_t *args)
-{
-    AUTO_STRBUF struct strbuf by = STRBUF_INIT(SIZE_MAX / 2);
-    for (size_t i = 0; i < opts->repeats_len; i++) {
-        if (opts->repeats[i].id == OPT_BY) {
-            strbuf_addf(&by, "%s%s", by.len > 0 ? "," : "", opts->repeats[i].value);
-        }
-    }
-    json_put_optional(args, "by", opt_given(opts, OPT_BY) ? strbuf_cstr(&by) : NULL);
-    static const enum opt_id others[] = { OPT_OVER,   OPT_SHOW,     OPT_AVERAGE,
-                                          OPT_BOLD,   OPT_DECIMALS, OPT_PERCENT,
-                                          OPT_SPREAD, OPT_NAMES };
-    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
-        json_put_optional(args, opt_name(others[i]) + strlen("--"),
-                          opts->values[others[i]]);
-    }
-}

@@ -63,7 +63,19 @@ enum err_code tls_options_read(const struct opts *opts,
 /* "https" or "http". */
 const char *tls_options_scheme(const struct opts *opts);
 
-/* Adds --by, --over and --show to the arguments of a query. */
-void results_put_table_options(const struct opts *opts, json_t *args);
+/* ---- table_request.c: what `table`, `plot` and `report` are asked to compare. */
+
+struct table_request {
+    char *ref;
+    json_t *options; /* arguments of a query */
+};
+
+/* A sweep file as `ref` stands for its sweep, with its `table` section as it is now. */
+enum err_code table_request_read(const struct opts *opts,
+                                 const char *ref,
+                                 struct table_request *out,
+                                 struct err *err) MUST_USE;
+void table_request_fini(struct table_request *request);
+#define AUTO_TABLE_REQUEST CLEANUP(table_request_fini)
 
 #endif

@@ -231,6 +231,7 @@ static int cmd_plot(const struct opts *opts)
     AUTO_FIGURE struct figure figure = { .title = NULL };
     AUTO_JSON json_t *rows = json_array();
     AUTO_LOOK struct look *look = NULL;
+    AUTO_TABLE_REQUEST struct table_request table = { .ref = NULL };
     const struct kind *kind = NULL;
     enum output_format format = OUTPUT_TABLE;
     bool svg = false;
@@ -240,8 +241,15 @@ static int cmd_plot(const struct opts *opts)
     if (find_kind(opts->args[0], &kind, &err) != ERR_OK
         || output_format_or_svg(opts, &format, &svg, &err) != ERR_OK
         || check_usage(opts, kind, &err) != ERR_OK
+        || table_request_read(opts, opts->args_len > 1 ? opts->args[1] : "last", &table,
+                              &err)
+               != ERR_OK
         || look_open(&where, &look, &err) != ERR_OK) {
         return output_fail(&err);
+    }
+    const char *args[OPT_ARGS_MAX] = { table.ref };
+    for (size_t i = 2; i < opts->args_len; i++) {
+        args[i - 1] = opts->args[i];
     }
     struct plot plot = { .opts = opts,
                          .look = look,
@@ -249,7 +257,8 @@ static int cmd_plot(const struct opts *opts)
                          .width = find_width(),
                          .metric = opts->values[OPT_METRIC],
                          .goal = opts->values[OPT_GOAL],
-                         .args = opts->args + 1,
+                         .table = table.options,
+                         .args = args,
                          .args_len = opts->args_len - 1,
                          .rows = rows,
                          .drawn = format == OUTPUT_TABLE,

@@ -27,6 +27,7 @@ struct plot {
     size_t width;       /* cells */
     const char *metric; /* --metric; NULL: the objective */
     const char *goal;   /* --goal, or NULL */
+    json_t *table;      /* the options of a comparison */
     const char *const *args;
     size_t args_len;
     json_t *rows;       /* what is plotted, as flat objects */

@@ -59,7 +59,7 @@ static enum err_code plot_means(const struct plot *plot,
     AUTO_JSON json_t *args = json_object_with("kind", "series");
     AUTO_JSON json_t *response = NULL;
     struct plot_subject subject;
-    results_put_table_options(plot->opts, args);
+    json_object_update(args, plot->table);
     json_put_optional(args, "filter", plot->opts->values[OPT_FILTER]);
     json_put_optional(args, "parameter", parameter);
     json_put_i64(args, "points", plot->drawn ? MEANS_POINTS_MAX : 0);

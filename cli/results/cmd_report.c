@@ -13,7 +13,7 @@
 
 static int cmd_report(const struct opts *opts)
 {
-    const char *ref = opts->args_len > 0 ? opts->args[0] : "last";
+    AUTO_TABLE_REQUEST struct table_request table = { .ref = NULL };
     const char *path =
         opt_given(opts, OPT_OUTPUT) ? opts->values[OPT_OUTPUT] : "report.html";
     bool to_stdout = strcmp(path, "-") == 0;
@@ -22,14 +22,13 @@ static int cmd_report(const struct opts *opts)
     struct where where;
     struct err err = { 0 };
     where_resolve(opts, &where);
-    if (look_open(&where, &look, &err) != ERR_OK) {
+    if (table_request_read(opts, results_sweep_arg(opts), &table, &err) != ERR_OK
+        || look_open(&where, &look, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    AUTO_JSON json_t *args = objective_args(opts, ref);
-    AUTO_JSON json_t *table = json_object();
-    results_put_table_options(opts, table);
-    json_decref(objective_announce(opts, look, ref, OBJECTIVE_RANKING));
-    if (html_report(look, args, table, &page, &err) != ERR_OK) {
+    AUTO_JSON json_t *args = objective_args(opts, table.ref);
+    json_decref(objective_announce(opts, look, table.ref, OBJECTIVE_RANKING));
+    if (html_report(look, args, table.options, &page, &err) != ERR_OK) {
         return output_fail(&err);
     }
     enum err_code code = to_stdout

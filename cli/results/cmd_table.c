@@ -2,46 +2,30 @@
 /* cmd_table.c – `winnow table`: prints means and spreads by methods and datasets. */
 #include "base/json_reader.h"
 #include "base/sys/environ.h"
-#include "base/sys/fsx.h"
 #include "cli/io/option_readers.h"
 #include "cli/results/query.h"
 #include "cli/tables/table_text.h"
 #include "client/connection/where.h"
-#include "core/spec/table_options.h"
-#include "package/rules/file_rules.h"
 
-static json_t *table_args(const struct opts *opts)
+static json_t *table_args(const struct opts *opts,
+                          const struct table_request *request,
+                          enum output_format format)
 {
-    json_t *refs = json_array();
-    json_t *args = json_pack("{so}", "of", refs);
-    for (size_t i = 0; i == 0 || i < opts->args_len; i++) {
-        json_push(refs, json_utf8(i == 0 ? results_sweep_arg(opts) : opts->args[i]));
+    json_t *refs = json_pack("[o]", json_utf8(request->ref));
+    json_t *args = json_copy(request->options);
+    for (size_t i = 1; i < opts->args_len; i++) {
+        json_push(refs, json_utf8(opts->args[i]));
     }
-    results_put_table_options(opts, args);
+    json_put(args, "of", refs);
     json_put_optional(args, "metric", opts->values[OPT_METRIC]);
     json_put_optional(args, "goal", opts->values[OPT_GOAL]);
     json_put_optional(args, "read", opts->values[OPT_READ]);
     json_put_optional(args, "filter", opts->values[OPT_FILTER]);
+    if (format != OUTPUT_TABLE) { /* the caption must describe the exact values */
+        json_put_str(args, "percent", "false");
+        json_put_str(args, "spread", "std");
+    }
     return args;
-}
-
-/* A sweep file stands for its sweep, with its `table` section as it is now. */
-static enum err_code read_file(const char *path, json_t *args, struct err *err)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_JSON json_t *section = NULL;
-    AUTO_FREE char *name = NULL;
-    if (file_role_of(path, false) != ROLE_CONFIG || !fsx_exists(path)) {
-        return ERR_OK;
-    }
-    if (fsx_read_text(path, &text, err) != ERR_OK
-        || table_options_of_file(strbuf_cstr(&text), path, &name, &section, err)
-               != ERR_OK) {
-        return err->code;
-    }
-    json_put(args, "section", section != NULL ? mem_take(&section) : json_object());
-    json_array_set_new(json_object_get(args, "of"), 0, json_string(name));
-    return ERR_OK;
 }
 
 /* Replaces a cell's metrics by a column for each statistic of the shown ones. */
@@ -79,7 +63,7 @@ static int print_cells(const json_t *table, enum output_format format)
 static int cmd_table(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
-    AUTO_JSON json_t *args = table_args(opts);
+    AUTO_TABLE_REQUEST struct table_request request = { .ref = NULL };
     AUTO_JSON json_t *table = NULL;
     AUTO_LOOK struct look *look = NULL;
     const char *name = text_or(opts->values[OPT_OUTPUT], "table");
@@ -94,13 +78,13 @@ static int cmd_table(const struct opts *opts)
                 "--output is '%s', expected table, json, csv, tsv, markdown or latex",
                 name);
     }
-    if (format != OUTPUT_TABLE) { /* the caption must describe the exact values */
-        json_put_str(args, "percent", "false");
-        json_put_str(args, "spread", "std");
+    if (err.code != ERR_OK
+        || table_request_read(opts, results_sweep_arg(opts), &request, &err) != ERR_OK
+        || look_open(&where, &look, &err) != ERR_OK) {
+        return output_fail(&err);
     }
-    if (err.code != ERR_OK || read_file(results_sweep_arg(opts), args, &err) != ERR_OK
-        || look_open(&where, &look, &err) != ERR_OK
-        || look_query(look, "groups", args, &table, &err) != ERR_OK) {
+    AUTO_JSON json_t *args = table_args(opts, &request, format);
+    if (look_query(look, "groups", args, &table, &err) != ERR_OK) {
         return output_fail(&err);
     }
     if (format != OUTPUT_TABLE) {

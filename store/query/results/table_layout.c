@@ -103,6 +103,18 @@ static void add_part(struct layout *layout, const char *name)
     vec_push(&layout->parts, part);
 }
 
+/* Whether the part is under this label of the last key, or with NULL before all of
+ * them. Averages have no selected parameters. */
+static bool
+is_under(const struct layout *layout, const struct part *part, const cell_group *column)
+{
+    if (column == NULL || !part->is_repeated) {
+        return column == NULL && !part->is_repeated;
+    }
+    return part->name == NULL || !is_average(layout->table, column->ptr[0])
+           || !result_table_shows_param(layout->table, part->name);
+}
+
 /* Whether the cells of each group show one metric. */
 static bool share_metrics(const struct result_table *table,
                           const struct cell_groups *groups)
@@ -160,14 +172,18 @@ add_column_titles(const struct layout *layout, const cell_group *column, json_t 
     if (layout->metric_place == IN_COLUMNS) {
         print_own_metric(layout->table, representative(column), &group);
     }
-    add_group(out, strbuf_cstr(&group), layout->repeated);
+    size_t span = 0;
     for (size_t i = 0; i < layout->parts.len; i++) {
         AUTO_STRBUF struct strbuf title = TEXT_INIT;
         print_part(layout, &layout->parts.ptr[i], &title);
-        if (layout->parts.ptr[i].is_repeated) {
+        if (is_under(layout, &layout->parts.ptr[i], column)) {
+            span++;
             add_title(out, strbuf_cstr(&group),
                       layout->repeated > 1 ? strbuf_cstr(&title) : "");
         }
+    }
+    if (span > 0) {
+        add_group(out, strbuf_cstr(&group), span);
     }
 }
 
@@ -210,13 +226,13 @@ static void name_own_metric(const struct result_table *table,
 /* `cell` is NULL where the row has none. */
 static void add_entries(struct layout *layout,
                         const struct table_cell *cell,
-                        bool are_repeated,
+                        const cell_group *column,
                         json_t *row)
 {
     const struct result_table *table = layout->table;
     for (size_t i = 0; i < layout->parts.len; i++) {
         const struct part *part = &layout->parts.ptr[i];
-        if (part->is_repeated != are_repeated) {
+        if (!is_under(layout, part, column)) {
             continue;
         }
         json_t *entry = cell != NULL
@@ -244,13 +260,14 @@ static json_t *make_row(struct layout *layout, const cell_group *cells)
             table, first,
             json_array_get(row, table->dataset < layout->labels ? table->dataset : 0));
     }
-    add_entries(layout, first, false, row);
+    add_entries(layout, first, NULL, row);
     for (size_t i = 0, next = 0; layout->repeated > 0 && i < layout->columns.all.len;
          i++) {
         bool exists = next < cells->len
                       && last_label(cells->ptr[next])
                              == last_label(layout->columns.all.ptr[i].ptr[0]);
-        add_entries(layout, exists ? cells->ptr[next++] : NULL, true, row);
+        add_entries(layout, exists ? cells->ptr[next++] : NULL,
+                    &layout->columns.all.ptr[i], row);
     }
     return row;
 }

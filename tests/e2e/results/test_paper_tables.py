@@ -201,6 +201,20 @@ def editing_the_section_runs_nothing(lab):
             equal(lab.read("starts"), "\n\n")
 
 
+def the_file_previews_every_output(lab):
+    lab.write("t.sh", "echo acc=$(($1 * $2))\n")
+    text = ("sweep: 1\nname: m\ncommand: sh t.sh {x} {dataset} {method}\n"
+            "objective: {metric: acc, goal: max}\nmatrix: {method: [a, b], dataset: [-1, 2]}\n"
+            "space: {x: {int: [1, 2]}}\nsearch: {sampler: grid}\n")
+    lab.winnow("run", lab.write("s.yaml", text), "--http", "none")
+    lab.write("s.yaml", text + "table: {names: {a: Ours}, average: mean}\n")
+    assert ">Ours (" in lab.winnow("plot", "slice", "s.yaml", "dataset", "-o", "svg").out
+    assert "Ours" in lab.winnow("report", "s.yaml", "-o", "-").out
+    rows = lab.winnow("table", "s.yaml", "--show", "acc,x").out.splitlines()
+    equal(rows[2].split(), ["method", "acc", "x", "acc", "x", "acc"])
+    equal([float(entry) for entry in rows[3].split()[1:]], [-1, 1, 4, 2, 1.5])
+
+
 def diverged_seeds(lab):
     lab.write("t.sh", 'if [ $1$2 = "$3" ]; then echo acc=nan; else echo acc=$1$2; fi\n')
     start = "sweep: 1\nobjective: {metric: acc, goal: max}\n"
@@ -217,9 +231,11 @@ def diverged_seeds(lab):
     lab.winnow("run", file, "--http", "none", status=None)
     result = lab.json("table", "first")[0]["metrics"]["acc"]
     equal((result["mean"], result["runs"]), (22.5, 2))
+    assert "diverged: not a number" in lab.winnow("failures", "first").out
+    assert "diverged" not in lab.winnow("failures", "repeated").out
 
 
 main(lora, domainbed, corl, wanda, pytorch_cifar, gcn, td3, patchtst, lightgcn, ft_transformer,
-     figures, editing_the_section_runs_nothing, diverged_seeds)
+     figures, editing_the_section_runs_nothing, the_file_previews_every_output, diverged_seeds)
 for directory in sys.argv[1:]:
     Path(directory, "tables.tex").write_text("\n\\bigskip\n\n".join(SAVED))
