@@ -37,9 +37,19 @@ bool trial_has_seed(const struct trial *trial, uint32_t seed)
     return found;
 }
 
+static bool was_retried_as_repeat(const struct trial *run)
+{
+    bool found = false;
+    for (uint32_t i = 1; i < trial_run_count(run) && isnan(run->runs->first); i++) {
+        found |= trial_run_at(run, i)->seed == run->seed;
+    }
+    return found;
+}
+
 bool run_counts(const struct trial *run, const struct sweep_spec *spec)
 {
-    return run->is_extra || file_has_seed(run, spec, run->seed);
+    return run->is_extra
+           || (file_has_seed(run, spec, run->seed) && !was_retried_as_repeat(run));
 }
 
 bool run_seed_has_moved(const struct trial *run, const struct revision *file)
@@ -47,13 +57,15 @@ bool run_seed_has_moved(const struct trial *run, const struct revision *file)
     return run->seed != seed_in_file(run, file->spec, run_of_number(run->number).run);
 }
 
-void repeat_choose_seed(struct trial *repeat)
+void repeat_choose_seed(struct trial *repeat, bool retries_first)
 {
     struct sweep *sweep = repeat->sweep;
     uint32_t position = 0;
-    do {
+    repeat->seed = repeat->of->seed;
+    while (!retries_first && position < RUNS_MAX
+           && trial_has_seed(repeat->of, repeat->seed)) {
         repeat->seed = seed_in_file(repeat, sweep->spec, ++position);
-    } while (position < RUNS_MAX && trial_has_seed(repeat->of, repeat->seed));
+    }
     repeat->is_extra = position > sweep->spec->repeats.most;
     sweep->has_moved_seeds |= run_seed_has_moved(repeat, trial_file(repeat));
 }

@@ -28,13 +28,13 @@ bool file_has_seed(const struct trial *run,
                    const struct sweep_spec *spec,
                    uint32_t seed);
 bool trial_has_seed(const struct trial *trial, uint32_t seed);
-/* False if its seed was removed from the file. */
+/* False if its seed was removed from the file, or a repeat has taken that seed over. */
 bool run_counts(const struct trial *run, const struct sweep_spec *spec);
 /* Whether an agent would derive another seed from this file, and so must be sent it. */
 bool run_seed_has_moved(const struct trial *run, const struct revision *file);
 
-/* Gives a new repeat the first seed that its trial lacks. */
-void repeat_choose_seed(struct trial *repeat);
+/* Gives a new repeat the first seed that its trial lacks, or that of its first run. */
+void repeat_choose_seed(struct trial *repeat, bool retries_first);
 /* Updates `has_moved_seeds` after an edit. */
 void sweep_find_moved_seeds(struct sweep *sweep);
 

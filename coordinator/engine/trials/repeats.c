@@ -264,8 +264,9 @@ static void conclude(struct engine *engine,
             strbuf_addf(&why, "%s%u of %u runs %s", why.len > 0 ? "; " : "",
                         tale->failed, tale->total, failed);
         }
-        if (first_run_diverged(trial)) {
-            strbuf_adds(&why, "; its files and log are those of a seed that diverged");
+        if (isnan(to->first)) {
+            strbuf_addf(&why, "%sits files and log are those of a run that diverged",
+                        why.len > 0 ? "; " : "");
         }
     }
     tag_removed_runs(engine, trial, trial->sweep->spec, effects);
@@ -473,9 +474,14 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
 
 /* ---- the user's retry ---- */
 
+static bool can_retry_first_run(const struct trial *trial)
+{
+    return first_run_diverged(trial) && trial_run_count(trial) < RUNS_MAX;
+}
+
 bool trial_has_lost_runs(const struct trial *trial, unsigned states)
 {
-    bool found = false;
+    bool found = (states >> TRIAL_FAILED & 1u) != 0 && can_retry_first_run(trial);
     for (size_t i = 0; trial->runs != NULL && i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
         found |= (states >> run->state & 1u) != 0 && run->attempts < ATTEMPTS_MAX
@@ -505,6 +511,15 @@ void engine_queue_again(struct engine *engine,
             && run_counts(run, trial->sweep->spec)) {
             queue(engine, run, TRIAL_QUEUED, by_user, cause, effects);
         }
+    }
+    if (by_user && can_retry_first_run(trial)) {
+        /* The trial holds the others' results, so a repeat takes its seed. That is the
+         * only kind of repeat without `enqueued`. */
+        struct new_trial made = { .x = trial->x,
+                                  .by_user = true,
+                                  .again = trial,
+                                  .run = trial_run_count(trial) + 1 };
+        engine_create_trial(engine, trial->sweep, made, effects);
     }
     engine_run_over(engine, trial, by_user, effects); /* in case no run was queued */
 }
