@@ -23,12 +23,14 @@
 #define REPORT_POINTS    60000
 #define CURVE_POINTS_MIN 10
 #define CURVE_POINTS_MAX 300
+/* In the plot of all curves, each gets its share, or else the minimum. */
+#define PLOT_POINTS_MIN 50
+#define PLOT_POINTS     16000
 /* Other logs than those of the first trials and the failed ones get a quarter. */
 #define LONG_OUTPUTS 5
 #define OUTPUT_BYTES INT64_C(65536)
 /* As the page requests them for its plots. */
 #define ALL_CURVES_MAX      1000
-#define ALL_CURVES_POINTS   50
 #define ATTEMPTS_LISTED_MAX 5000
 #define TABLE_ROWS          1000
 #define PLOT_ROWS           4000
@@ -88,7 +90,9 @@ static void add_plot(struct page_data *report,
     json_put_optional(args, "parameter", parameter);
     json_put_optional(args, "with", with);
     json_put_i64(args, "limit", limit);
-    json_put_i64(args, "points", ALL_CURVES_POINTS);
+    json_put_i64(args, "points",
+                 max_i64(PLOT_POINTS_MIN,
+                         PLOT_POINTS / (int64_t)(json_array_size(report->trials) + 1)));
     add_response(report, key, "plot", args);
 }
 

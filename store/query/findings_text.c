@@ -77,10 +77,11 @@ static void print_lead(const json_t *findings, const json_t *lead, struct strbuf
     double best = number_at(findings, "trial");
     double other = number_at(lead, "over");
     if (json_flag(lead, "by_repeats")) {
-        strbuf_addf(out,
-                    "trial %.0f has a better value than trial %.0f, but that may be "
-                    "luck: repeats decide the ranking",
-                    other, best);
+        strbuf_addf(out, "trial %.0f has a better value than trial %.0f, but %s", other,
+                    best,
+                    json_flag(lead, "by_failures")
+                        ? "more of its runs failed"
+                        : "that may be luck: repeats decide the ranking");
         return;
     }
     if (number_at(lead, "by") == 0) {

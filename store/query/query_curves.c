@@ -21,10 +21,12 @@
 #include "core/states.h"
 #include "store/query/internal.h"
 
-#define CURVES_DEFAULT   60
-#define CURVES_MAX       2000
-#define BEST_SHARE       4 /* a quarter are the best ones */
+#define CURVES_DEFAULT 60
+#define CURVES_MAX     2000
+#define BEST_SHARE     4 /* a quarter are the best ones */
+/* By default a few curves get more, or a short spike would be drawn as a wide one. */
 #define POINTS_PER_CURVE 200
+#define POINTS_SHARED    16000
 /* More curves get fewer points each. */
 #define POINTS_MAX 200000
 
@@ -50,7 +52,7 @@ struct curve_source {
     const struct subject *subject;
     const struct columns *columns;
     int64_t key;   /* of the metric */
-    size_t points; /* of a curve at most */
+    size_t points; /* of a curve at most; 0: the default */
 };
 
 static void read_points(struct stmt *row, struct curve_points *out)
@@ -201,6 +203,10 @@ static void put_curves(struct curve_source *source,
     for (size_t i = 0; i < all.len; i++) {
         count += chosen[all.ptr[i].row] ? 1 : 0;
     }
+    if (source->points == 0) {
+        source->points =
+            (size_t)max_i64(POINTS_PER_CURVE, POINTS_SHARED / (int64_t)(count + 1));
+    }
     source->points = min_u64(source->points, POINTS_MAX / (count > 0 ? count : 1));
     for (size_t i = 0; i < all.len; i++) {
         if (chosen[all.ptr[i].row]) {
@@ -220,13 +226,13 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
     const char *key = NULL;
     const char *numbers = NULL;
     int64_t limit = CURVES_DEFAULT;
-    int64_t points = POINTS_PER_CURVE;
+    int64_t points = 0;
     struct subject_args given = subject_read_args(args);
     json_read_opt_str(args, "key", &key);
     json_read_opt_str(args, "numbers", &numbers);
     json_read_opt_i64(args, "limit", &limit);
     json_read_opt_i64(args, "points", &points);
-    if (points < 1) {
+    if (points < 1 && json_object_get(args->object, "points") != NULL) {
         json_reader_fail(args, ERR_USAGE, "'points' must be at least 1");
     }
     if (limit < 1 || limit > CURVES_MAX) {

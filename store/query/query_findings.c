@@ -359,6 +359,10 @@ static void put_lead(const struct inquiry *inquiry, json_t *result)
             put_within_noise(inquiry, row, 0, lead);
             if (has_better_value(inquiry, row)) {
                 json_put_bool(lead, "by_repeats", true);
+                if (read_repeats(inquiry, row).failed
+                    > read_repeats(inquiry, inquiry->best[0]).failed) {
+                    json_put_bool(lead, "by_failures", true);
+                }
             }
             json_put(result, "lead", lead);
             return;

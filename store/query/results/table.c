@@ -42,7 +42,11 @@ static void check_params(struct result_table *table, const json_t *names)
         if (param->is_compared && param->is_averaged) {
             db_fail(db, ERR_USAGE, "'%.50s' cannot be in both --by and --over", name);
         }
-        if (!is_param(results, name) && results->configurations.len > 0) {
+        /* Those of `repeats` are no parameter, and are averaged anyway. */
+        bool names_seeds = param->is_averaged && strcmp(name, "seed") == 0
+                           && table->set.sweeps.len > 0;
+        if (!names_seeds && !is_param(results, name)
+            && results->configurations.len > 0) {
             AUTO_JSON json_t *known = result_params_varying(&results->configurations);
             json_array_extend(known, table->averaged);
             fail_unknown(db, "parameter", name, known);

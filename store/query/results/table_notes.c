@@ -69,6 +69,17 @@ static void print_runs(const struct result_table *table,
     }
 }
 
+static void
+print_names(const struct result_table *table, const json_t *names, struct strbuf *out)
+{
+    AUTO_JSON json_t *shown = json_array();
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        json_push(shown, json_utf8(table_name(
+                             table, json_string_value(json_array_get(names, i)))));
+    }
+    result_names_print(shown, out);
+}
+
 static char *make_caption(const struct result_table *table, const struct survey *survey)
 {
     const struct result_set *set = &table->set;
@@ -85,7 +96,9 @@ static char *make_caption(const struct result_table *table, const struct survey 
         strbuf_adds(&text, ", without the first run");
     }
     enum objective_read read = set->uses_own_objectives ? READ_LAST : set->read;
-    if (read == READ_MIN || read == READ_MAX) {
+    if (set->uses_own_objectives && (set->read == READ_MIN || set->read == READ_MAX)) {
+        strbuf_adds(&text, ", at the step that each objective selects");
+    } else if (read == READ_MIN || read == READ_MAX) {
         strbuf_addf(&text, ", at the step of the %s %s",
                     set->read == READ_MAX ? "highest" : "lowest", metric);
     } else if (read != READ_LAST) {
@@ -94,12 +107,12 @@ static char *make_caption(const struct result_table *table, const struct survey 
     }
     if (json_array_size(table->selected) > 0) {
         strbuf_adds(&text, "; ");
-        result_names_print(table->selected, &text);
+        print_names(table, table->selected, &text);
         strbuf_addf(&text, " selected by %s", metric);
     }
     if (json_array_size(set->merged) > 0) {
         strbuf_adds(&text, "; then averaged over ");
-        result_names_print(set->merged, &text);
+        print_names(table, set->merged, &text);
     }
     return strbuf_take(&text);
 }
@@ -305,13 +318,9 @@ static void note_passed_over(struct result_table *table)
         cells += passes_over_better_mean(table->set.results.cells.ptr[i]);
     }
     if (cells > 0) {
-        const char *remedy =
-            table->outcomes[OUTCOME_FAILED] > 0 && table->set.sweeps.len > 0
-                ? "; winnow retry reruns failed ones"
-                : "";
         add_note(table, mem_printf("in %zu cell%s, a configuration with a better mean "
-                                   "lacks runs, so it was not selected%s",
-                                   cells, cells == 1 ? "" : "s", remedy));
+                                   "lacks runs, so it was not selected",
+                                   cells, cells == 1 ? "" : "s"));
     }
 }
 

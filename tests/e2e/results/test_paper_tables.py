@@ -225,6 +225,9 @@ def diverged_seeds(lab):
         lab.winnow("run", file, "--http", "none", status=None)
         equal(lab.json("table", name)[0]["params"]["x"], 1)
     equal(lab.json("best", "repeated")[0]["params"]["x"], 1)
+    best = lab.winnow("best", "repeated.a")
+    assert "more of its runs failed" in best.out + best.err, best
+    equal(lab.json("table", "repeated", "--over", "seed"), lab.json("table", "repeated"))
     assert "with x=1; its best below is a single run" in lab.winnow("best", "listed").err
     file = lab.write("s.yaml", f"{start}name: first\ncommand: sh t.sh {{x}} {{seed}} 21\n"
                      "matrix: {x: [2]}\nrepeats: {seeds: [1, 2, 3]}\n")
@@ -233,6 +236,13 @@ def diverged_seeds(lab):
     equal((result["mean"], result["runs"]), (22.5, 2))
     assert "diverged: not a number" in lab.winnow("failures", "first").out
     assert "diverged" not in lab.winnow("failures", "repeated").out
+    lab.write("t.sh", "echo acc=$1$2\n")
+    lab.winnow("run", file, "--http", "none", status=None)
+    lab.winnow("retry", "first")
+    lab.winnow("run", file, "--http", "none")
+    result = lab.json("table", "first")[0]["metrics"]["acc"]
+    equal((result["mean"], result["runs"], lab.json("best", "first")[0]["value"]), (22, 3, 22))
+    assert "diverged" not in lab.winnow("failures", "first").out
 
 
 main(lora, domainbed, corl, wanda, pytorch_cifar, gcn, td3, patchtst, lightgcn, ft_transformer,

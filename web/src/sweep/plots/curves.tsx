@@ -22,7 +22,7 @@ const CURVES_MAX = 1000;
 const SELECTED_MAX = 500;
 /** Many curves get fewer points each, which keeps their extremes. */
 const ALL_POINTS = 50_000;
-const POINTS_MAX = 200;
+const POINTS_MAX = 2000;
 const REFRESH_MS = 3000;
 const STOPPED: Role[] = ["cancelled", "pruned", "failed"];
 
