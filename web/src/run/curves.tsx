@@ -160,7 +160,7 @@ function styleOf(runs: number, look: Look): Omit<uPlot.Options, "width" | "heigh
   const width = (_: uPlot, texts: string[] | null): number =>
     12 + 7 * Math.max(3, ...(texts ?? []).map((text) => text.length));
   return {
-    legend: { show: false }, padding: [8, 12, 0, 0],
+    legend: { show: false }, padding: [8, 22, 0, 0],
     cursor: { sync: { key: "metrics" }, drag: { x: true, y: false }, y: false },
     // Its enum has no values at run time.
     // eslint-disable-next-line @typescript-eslint/no-unsafe-enum-assignment
