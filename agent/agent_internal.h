@@ -161,6 +161,9 @@ struct trial {
     struct trial_log log;
     struct taken_params taken; /* by `winnow suggest` */
     struct trial_advice advice;
+    struct {
+        uint64_t user_ms, system_ms, peak_bytes;
+    } delegated; /* the usage of another process that runs it; zero: there is none */
 };
 
 /* A connection to WINNOW_SOCKET. */

@@ -258,6 +258,11 @@ static void trial_finish(struct trial *trial)
 {
     process_close(trial);
     if (trial->end.outcome == HELPER_OUTCOME_ENDED) {
+        if (trial->delegated.peak_bytes > 0) {
+            trial->end.user_ms = trial->delegated.user_ms;
+            trial->end.system_ms = trial->delegated.system_ms;
+            trial->end.rss_bytes = trial->delegated.peak_bytes;
+        }
         usage_tell_all(trial, &trial->end);
     }
     trial->copying = may_be_preempted(trial)

@@ -142,6 +142,18 @@ static void log_state(struct trial *trial, struct str state, struct strbuf *repl
     }
 }
 
+static void
+log_usage(struct trial *trial, const struct request *r, struct strbuf *reply)
+{
+    bool is_valid =
+        num_parse_u64(r->field[HELPER_FIELD_NAME], &trial->delegated.user_ms) == ERR_OK
+        && num_parse_u64(r->field[HELPER_FIELD_VALUE], &trial->delegated.system_ms)
+               == ERR_OK
+        && num_parse_u64(r->field[HELPER_FIELD_STEP], &trial->delegated.peak_bytes)
+               == ERR_OK;
+    strbuf_adds(reply, is_valid ? "ok" : "error: usage must be three whole numbers");
+}
+
 static void answer_log(struct trial *trial, struct request *r, struct strbuf *reply)
 {
     struct str kind = r->field[HELPER_FIELD_KIND];
@@ -154,6 +166,8 @@ static void answer_log(struct trial *trial, struct request *r, struct strbuf *re
         log_note(trial, r, NOTE_TAG, reply);
     } else if (str_eq_c(kind, "artifact")) {
         log_artifact(trial, r, reply);
+    } else if (str_eq_c(kind, "usage")) {
+        log_usage(trial, r, reply);
     } else if (str_eq_c(kind, "state")) {
         log_state(trial, r->field[HELPER_FIELD_NAME], reply);
     } else {

@@ -97,13 +97,16 @@ void usage_tell_now(struct trial *trial, const struct helper_news *news)
     uint64_t cpu_ms = news->user_ms + news->system_ms;
     int64_t passed_ms = mono_diff_ms(now, trial->looked_at);
     points_init(&points, (uint64_t)mono_diff_ms(now, trial->started_at));
-    if (passed_ms > 0 && cpu_ms >= trial->cpu_ms) {
+    bool is_measured = trial->delegated.peak_bytes == 0;
+    if (is_measured && passed_ms > 0 && cpu_ms >= trial->cpu_ms) {
         add(&points, 100.0 * (double)(cpu_ms - trial->cpu_ms) / (double)passed_ms,
             SYSTEM_METRICS "cpu_percent");
     }
     trial->looked_at = now;
     trial->cpu_ms = cpu_ms;
-    add(&points, (double)news->held_bytes / MB, SYSTEM_METRICS "memory_mb");
+    if (is_measured) {
+        add(&points, (double)news->held_bytes / MB, SYSTEM_METRICS "memory_mb");
+    }
     node_usage_look(&agent->node_usage, agent->usage_ms / 2);
     add(&points, agent->node_usage.cpu_percent,
         SYSTEM_METRICS "cpu_utilization_percentage");
@@ -141,7 +144,9 @@ void usage_tell_all(struct trial *trial, const struct helper_news *news)
     add(&points, (double)(news->user_ms + news->system_ms) / 1e3,
         SYSTEM_METRICS "cpu_seconds");
     add(&points, (double)peak / MB, SYSTEM_METRICS "memory_peak_mb");
-    add(&points, (double)news->read_bytes / MB, SYSTEM_METRICS "io_read_mb");
-    add(&points, (double)news->written_bytes / MB, SYSTEM_METRICS "io_write_mb");
+    if (trial->delegated.peak_bytes == 0) {
+        add(&points, (double)news->read_bytes / MB, SYSTEM_METRICS "io_read_mb");
+        add(&points, (double)news->written_bytes / MB, SYSTEM_METRICS "io_write_mb");
+    }
     tell(trial, &points);
 }

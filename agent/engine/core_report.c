@@ -322,7 +322,12 @@ void report_note(struct agent_core *core,
         note_add(&attempt->batch, ev->kind, entry_name_mend(kind, name),
                  entry_value_mend(kind, value));
     }
-    report_close(core, attempt);
+    if (ev->kind != NOTE_TAKEN || batch_is_full(&attempt->batch)) {
+        report_close(core, attempt);
+    } else if (attempt->flush_at > core_in(core, AGENT_STARTED_LINGER_MS)) {
+        /* A program asks for its parameters in a row, so one commit can hold them. */
+        attempt->flush_at = core_in(core, AGENT_STARTED_LINGER_MS);
+    }
     core_arm(core, attempt);
 }
 

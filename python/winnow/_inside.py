@@ -71,6 +71,8 @@ def should_stop() -> bool:
     """Returns whether this trial should stop early. Such a trial also receives a signal."""
     if "WINNOW_SOCKET" not in os.environ:
         return False
+    with contextlib.suppress(WinnowError):  # The command explains what is wrong.
+        return ask_agent(os.environ, "should-stop") == "stop"
     done = subprocess.run([_program(), "should-stop"], stdout=subprocess.DEVNULL,
                           stderr=sys.stderr, check=False)
     return done.returncode == 0

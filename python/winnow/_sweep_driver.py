@@ -17,7 +17,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import IO, Any
 
 from winnow._program import WinnowError, error_from, program
@@ -145,6 +145,8 @@ class SweepDriver:
         self.home = os.path.realpath(home)
         self.id = ""
         self.status: int | None = None
+        if self.home == os.path.realpath(home_of()):
+            home = home_of()  # Spelt otherwise, it would appear in each command that is suggested.
         self._words = ["run", file, *([] if _given_home(options) else [f"--home={home}"]), *options]
         self._env = {**os.environ, **(env or {})}
         self._stdout = stdout
@@ -194,11 +196,13 @@ class SweepDriver:
         """Runs `winnow VERB SWEEP WORDS…` and returns its JSON output."""
         return query_home(self.home, verb, self.id, *words)
 
-    def trials(self) -> Iterator[EndedTrial]:
+    def trials(self, known: Iterable[int] = (), is_urgent: bool = True) -> Iterator[EndedTrial]:
         """Yields each ended trial once, including those of earlier runs, until the child exits.
 
         After Ctrl-C it yields the trials that still end, and then raises KeyboardInterrupt.
+        It skips the numbers in `known`. `is_urgent`: the caller may affect later trials.
         """
+        self._yielded.update(known)
         while True:
             self.status = self._child.poll()
             reported = self._reported
@@ -210,9 +214,8 @@ class SweepDriver:
                 yield trial
             if self.status is not None:
                 break
-            # Queries get at most a third of the time, however short the trials are.
-            with contextlib.suppress(subprocess.TimeoutExpired):
-                self._child.wait(min(2 * query_s, IDLE_POLL_S))
+            # Queries get at most a third or a twentieth of the time, however short trials are.
+            self._wait_for_exit(min((2 if is_urgent else 19) * query_s, IDLE_POLL_S))
             behind = self._ended_count < reported
             self._read_reports(COMMIT_POLL_S if behind else IDLE_POLL_S)
         if self.interrupted:
@@ -269,6 +272,11 @@ class SweepDriver:
             raise KeyboardInterrupt
         raise WinnowError("`winnow run` did not start the sweep "
                           f"(exit status {self._child.returncode}); see its message above")
+
+    def _wait_for_exit(self, timeout_s: float) -> None:
+        poller = select.poll()
+        poller.register(self._pipe, select.POLLHUP)
+        poller.poll(timeout_s * 1000)
 
     def _read_reports(self, timeout_s: float) -> None:
         poller = select.poll()

@@ -427,7 +427,9 @@ class OptimizeCall:
 
     def _follow(self, sweep: SweepDriver, files: SweepDirectory, writer: StudyWriter,
                 seen: set[int]) -> None:
-        for trial in sweep.trials():
+        is_urgent = bool(self._callbacks or self._arguments["timeout"] is not None
+                         or self._is_sequential())
+        for trial in sweep.trials(seen if self._place is Place.DRIVER else (), is_urgent):
             entry = None if trial.number in seen else self._entry(sweep, trial)
             if entry is not None:
                 files.add_result(entry)

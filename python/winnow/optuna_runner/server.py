@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import os
+import resource
 import signal
 import socket
 import struct
@@ -14,6 +15,7 @@ from collections.abc import Iterator
 from multiprocessing.connection import wait
 
 from winnow._channel import socket_path
+from winnow._program import WinnowError
 from winnow.optuna_runner import agent
 from winnow.optuna_runner.state import SweepDirectory
 
@@ -36,6 +38,18 @@ def listening(files: SweepDirectory) -> Iterator[socket.socket]:
             files.unmark("server")
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(path)
+
+
+def _cpu_times() -> tuple[float, float]:
+    own, children = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
+    return own.ru_utime + children.ru_utime, own.ru_stime + children.ru_stime
+
+
+def _log_usage(start: tuple[float, float]) -> None:
+    """The agent can measure only the trial's own process, which merely waits."""
+    times = [str(round(1000 * (now - then))) for now, then in zip(_cpu_times(), start)]
+    with contextlib.suppress(WinnowError):  # The trial was stopped.
+        agent.log("usage", *times, str(1024 * resource.getrusage(resource.RUSAGE_SELF).ru_maxrss))
 
 
 class DelegatedTrial:
@@ -66,8 +80,11 @@ class DelegatedTrial:
         before = {name: os.environ[name] for name in own if name in os.environ}
         os.environ.update(own)
         agent.ENVIRONMENT.update(own)
+        start = _cpu_times()
         try:
+            _log_usage(start)
             yield
+            _log_usage(start)
         finally:
             for name in own:
                 os.environ.pop(name, None)

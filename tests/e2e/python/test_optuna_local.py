@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 from lab import equal, main, repo, wait_for
+from mock_gpus import Gpus
 
 sys.path.insert(0, repo("tests", "peers"))
 import optuna_runner  # noqa: E402
@@ -52,6 +53,24 @@ def same_as_optuna(lab):
     plain = subprocess.run([PYTHON, "tune.py"], cwd=lab.folder, capture_output=True, text=True)
     equal(lab.winnow("optuna", "--http", "127.0.0.1:0", PYTHON, "tune.py").out, plain.stdout)
     assert lab.winnow("logs", "last/1").out.endswith("x\nchild of 1\n")
+
+
+def workers_have_their_gpu_and_usage(lab):
+    Gpus(lab, count=2)
+    run(lab, """
+        import time
+        def objective(trial):
+            trial.set_user_attr("place", (os.getpid(), os.environ["CUDA_VISIBLE_DEVICES"]))
+            open(f"started-{trial.number}", "w").close()
+            end = time.process_time() + 0.1
+            while time.process_time() < end or not os.path.exists("started-1"): pass
+            return trial.suggest_float("x", 0, 1)
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=4)
+        places = {trial.user_attrs["place"] for trial in study.trials}
+        assert {gpu for _, gpu in places} == {"0", "1"} and len(dict(places)) == len(places), places
+    """, "--cpus", "2", "--slots", "2", "--set", "run.resources.gpus=1")
+    assert all(trial["cpu_ms"] >= 99 for trial in lab.json("trials", "last"))
 
 
 def crashes_are_survived(lab):
@@ -142,4 +161,4 @@ if importlib.util.find_spec("optuna") is None:
 else:
     main(shared_state_is_found, same_as_optuna, crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
-         optuna_runner.pruning, optuna_runner.interrupt)
+         workers_have_their_gpu_and_usage, optuna_runner.pruning, optuna_runner.interrupt)
