@@ -173,6 +173,16 @@ void json_put_bool(json_t *obj, const char *key, bool value)
     json_put(obj, key, json_boolean(value));
 }
 
+void json_pushf(json_t *array, const char *fmt, ...)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    va_list args;
+    va_start(args, fmt);
+    strbuf_addv(&text, fmt, args);
+    va_end(args);
+    json_push(array, json_utf8(strbuf_cstr(&text)));
+}
+
 void json_push(json_t *array, json_t *value)
 {
     int failed = json_array_append_new(array, made(value));

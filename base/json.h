@@ -60,6 +60,8 @@ void json_put_f64(json_t *obj, const char *key, double value);
 void json_put_bool(json_t *obj, const char *key, bool value);
 /* Appends to an array and takes value. */
 void json_push(json_t *array, json_t *value);
+/* Appends a formatted string, as json_utf8 makes it. */
+void json_pushf(json_t *array, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Typed getters. `path` is the path of obj ("" for the document). Absent or null:
  * ERR_NOTFOUND-free "a.b: missing" as ERR_INVALID for json_get_*; for json_opt_* ERR_OK

@@ -65,11 +65,11 @@ void classes_separate(struct measure *measure, struct measure_report *report)
     if (merged[0] == NULL) {
         return;
     }
-    measure_warn(report, "%s and %s count as %s",
-                 label_value_quote((struct label_value){ .text = merged[0] }).text,
-                 label_value_quote((struct label_value){ .text = merged[1] }).text,
-                 are_strings ? "different classes, because they are different strings"
-                             : "one class, because they are the same number");
+    json_pushf(report->warnings, "%s and %s count as %s",
+               label_value_quote((struct label_value){ .text = merged[0] }).text,
+               label_value_quote((struct label_value){ .text = merged[1] }).text,
+               are_strings ? "different classes, because they are different strings"
+                           : "one class, because they are the same number");
     if (are_strings) {
         compare_as_strings(measure);
     }
@@ -105,9 +105,9 @@ static enum err_code read_stated(struct measure *measure,
     for (size_t i = 0; i < measure->classes.list.len; i++) {
         struct label_value label = measure->classes.list.ptr[i];
         if (!label_value_set_has(&sorted, label)) {
-            measure_warn(report,
-                         "the label %s is not in --classes, so %s never predicts it",
-                         label_value_quote(label).text, version->name);
+            json_pushf(report->warnings,
+                       "the label %s is not in --classes, so %s never predicts it",
+                       label_value_quote(label).text, version->name);
             break;
         }
     }
@@ -153,8 +153,8 @@ static void check_order(const struct measure *measure,
     if (same < columns && right[0] <= right[1]) {
         AUTO_FREE char *assumed = classes_list(chosen, columns);
         AUTO_FREE char *possible = classes_list(other, columns);
-        measure_warn(
-            report,
+        json_pushf(
+            report->warnings,
             "the probabilities of %s are assumed to be those of the classes %s (%zu "
             "rows "
             "right), but numbers and strings sort differently, so the order may be %s "
@@ -188,11 +188,10 @@ static enum err_code infer_order(struct measure *measure,
             version->name, version->columns, len);
     }
     if (is_numbered && classes[0].number > 0.0) {
-        measure_warn(
-            report,
-            "the probabilities of %s are assumed to be those of the classes 0 "
-            "to %zu, although no row has the label 0: state them with --classes",
-            version->name, version->columns - 1);
+        json_pushf(report->warnings,
+                   "the probabilities of %s are assumed to be those of the classes 0 "
+                   "to %zu, although no row has the label 0: state them with --classes",
+                   version->name, version->columns - 1);
     }
     for (size_t i = 0; i < version->columns; i++) {
         struct label_value number = { .number = (double)i };

@@ -207,11 +207,11 @@ static enum err_code check_classes(const struct classification *c,
             expected, name, found, numbers ? ", or use --task regression" : "");
     }
     if (unpredicted > 0 && count_missing(predicted, labels, &prediction) > 0) {
-        measure_warn(c->report,
-                     "%s never predicts the label %s, and no row has its class %s: "
-                     "check that both encode the classes in the same way",
-                     name, label_value_quote(label).text,
-                     label_value_quote(prediction).text);
+        json_pushf(c->report->warnings,
+                   "%s never predicts the label %s, and no row has its class %s: "
+                   "check that both encode the classes in the same way",
+                   name, label_value_quote(label).text,
+                   label_value_quote(prediction).text);
     }
     return ERR_OK;
 }
@@ -298,11 +298,11 @@ static void warn_unpredicted(const struct classification *c)
     }
     label_value_set_sort(&found);
     AUTO_FREE char *labels = classes_list(found.list.ptr, found.list.len);
-    measure_warn(c->report,
-                 "%zu of %zu rows count as errors, because their label (%s) is never "
-                 "predicted: check its spelling, or if it marks a missing label, pass "
-                 "it to --na (in JSON, write null)",
-                 rows, measure->labels.len, labels);
+    json_pushf(c->report->warnings,
+               "%zu of %zu rows count as errors, because their label (%s) is never "
+               "predicted: check its spelling, or if it marks a missing label, pass "
+               "it to --na (in JSON, write null)",
+               rows, measure->labels.len, labels);
 }
 
 /* ---- metrics ---- */
@@ -321,11 +321,10 @@ static void measure_classes(const struct classification *c,
             c->measure->labels.ptr, classifier->predicted.ptr, c->measure->weights.ptr,
             c->measure->labels.len, c->positive, out);
         if (!is_defined) {
-            measure_warn(c->report,
-                         "precision and recall of %s are 0, because the positive class "
-                         "%s is missing from its predictions or from the labels",
-                         classifier->version->name,
-                         label_value_quote(c->positive).text);
+            json_pushf(c->report->warnings,
+                       "precision and recall of %s are 0, because the positive class "
+                       "%s is missing from its predictions or from the labels",
+                       classifier->version->name, label_value_quote(c->positive).text);
         }
     } else if (!c->report->is_macro) {
         metrics_omit(out, METRIC_PRECISION, NEEDS_POSITIVE);

@@ -122,9 +122,6 @@ struct measure {
     VEC(double) weights;            /* likewise */
 };
 
-void measure_warn(struct measure_report *report, const char *fmt, ...)
-    PRINTF_LIKE(2, 3);
-
 /* The index of a prediction that is a fraction and not a class; the number of rows if
  * there is none, or if some prediction is a string that is a class. */
 size_t task_find_continuous(const struct measure *measure,

@@ -8,8 +8,7 @@
 #include "serving/measure/internal.h"
 
 /* How far the sum of a row's probabilities may be from 1: models round. */
-#define SUM_TOLERANCE     0.01
-#define WARNING_BYTES_MAX 1024
+#define SUM_TOLERANCE 0.01
 
 static const struct {
     const char *name;
@@ -81,16 +80,6 @@ void measure_report_fini(struct measure_report *report)
     }
     mem_free(report->pos_label);
     json_decref(report->warnings);
-}
-
-void measure_warn(struct measure_report *report, const char *fmt, ...)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(WARNING_BYTES_MAX);
-    va_list args;
-    va_start(args, fmt);
-    strbuf_addv(&text, fmt, args);
-    va_end(args);
-    json_push(report->warnings, json_utf8(strbuf_cstr(&text)));
 }
 
 /* ---- rows ---- */
@@ -267,11 +256,11 @@ static void select_rows(struct measure *measure, struct measure_report *report)
     label_value_set_sort(&measure->classes);
     report->measured_rows = measure->labels.len;
     if (unlabelled > 0) {
-        measure_warn(report,
-                     "the label is missing%s in %zu of %zu rows, first in line %zu; "
-                     "such rows are rejected",
-                     measure->has_list_labels ? ", a list or an object" : "",
-                     unlabelled, measure->rows.len, first_line);
+        json_pushf(report->warnings,
+                   "the label is missing%s in %zu of %zu rows, first in line %zu; "
+                   "such rows are rejected",
+                   measure->has_list_labels ? ", a list or an object" : "", unlabelled,
+                   measure->rows.len, first_line);
     }
     for (size_t i = 0; i < measure->versions_len; i++) {
         struct predictions *version = &measure->versions[i];
@@ -280,8 +269,9 @@ static void select_rows(struct measure *measure, struct measure_report *report)
         values[METRIC_REJECTED] = (double)(version->rows - version->accepted.len);
         keep_measured(measure, version);
         if (version->failures > 0) {
-            measure_warn(report, "%s rejected %zu of %zu rows, first %s", version->name,
-                         version->failures, version->rows, version->first_failure);
+            json_pushf(report->warnings, "%s rejected %zu of %zu rows, first %s",
+                       version->name, version->failures, version->rows,
+                       version->first_failure);
         }
     }
 }

@@ -144,8 +144,8 @@ static void doubt_regression(const struct measure *measure,
         && !label_value_any(version->values.ptr, version->values.len,
                             label_value_is_no_probability);
     if (len == 2 && is_like_classifier) {
-        measure_warn(
-            report,
+        json_pushf(
+            report->warnings,
             "%s is measured as a regressor, but predicts numbers between 0 and 1 for "
             "the "
             "labels %s and %s: if they are probabilities, name their class with "
@@ -154,17 +154,17 @@ static void doubt_regression(const struct measure *measure,
             label_value_quote(classes[1]).text);
     } else if (len > 2 && len <= FEW_CLASSES_MAX && is_like_classifier) {
         AUTO_FREE char *labels = classes_list(classes, len);
-        measure_warn(
-            report,
+        json_pushf(
+            report->warnings,
             "%s is measured as a regressor, but predicts numbers between 0 and 1 "
             "for the labels %s: if they are probabilities, pass the marks of "
             "missing labels to --na; otherwise pass --task regression",
             version->name, labels);
     } else if (are_strings(version->values.ptr, version->values.len)) {
-        measure_warn(report,
-                     "%s is measured as a regressor, but its predictions are strings: "
-                     "pass --task classification or --task regression",
-                     version->name);
+        json_pushf(report->warnings,
+                   "%s is measured as a regressor, but its predictions are strings: "
+                   "pass --task classification or --task regression",
+                   version->name);
     }
 }
 

@@ -12,12 +12,6 @@
 
 #define TEXT_INIT STRBUF_INIT(SIZE_MAX / 2)
 
-static void add_note(struct result_table *table, char *owned_text)
-{
-    json_push(table->notes, json_utf8(owned_text));
-    mem_free(owned_text);
-}
-
 /* ---- the caption ---- */
 
 /* What the runs of the selected configurations are like. */
@@ -131,7 +125,7 @@ static void note_left_out(struct result_table *table)
         }
     }
     if (text.len > 0) {
-        add_note(table, strbuf_take(&text));
+        json_pushf(table->notes, "%s", strbuf_cstr(&text));
     }
 }
 
@@ -172,22 +166,21 @@ static void note_sweeps(struct result_table *table)
         }
     }
     if (missing > 0) {
-        add_note(table, mem_printf("%llu planned trial%s not started",
-                                   (unsigned long long)missing,
-                                   missing == 1 ? " has" : "s have"));
+        json_pushf(table->notes, "%llu planned trial%s not started",
+                   (unsigned long long)missing, missing == 1 ? " has" : "s have");
     }
-    char *thinned = NULL;
+    AUTO_FREE char *thinned = NULL;
     for (size_t i = 0; i < table->set.sweeps.len && thinned == NULL; i++) {
         thinned = thinning_warning(db, keys[i]);
     }
     if (thinned != NULL) {
-        add_note(table, thinned);
+        json_pushf(table->notes, "%s", thinned);
     }
     AUTO_JSON json_t *mixed = code_versions_compare(db, keys, table->set.sweeps.len);
     if (mixed != NULL) {
-        add_note(table, mem_strdup(json_text(mixed, "text")));
+        json_pushf(table->notes, "%s", json_text(mixed, "text"));
     } else if (edited > 0 || json_object_size(versions) > 1) {
-        add_note(table, mem_strdup("the code, command or params changed between runs"));
+        json_pushf(table->notes, "the code, command or params changed between runs");
     }
 }
 
@@ -197,10 +190,10 @@ static void note_mixed_files(struct result_table *table, uint64_t matrix)
     bind_text(tag, TAG_MATRIX_MIXED);
     while (stmt_next(tag)) {
         if (text_or(col_text(tag, 0), "")[0] != '\0') {
-            add_note(table,
-                     mem_printf("cells were run from versions of the file that differ "
-                                "in %s; run the whole file to make them comparable",
-                                col_text(tag, 0)));
+            json_pushf(table->notes,
+                       "cells were run from versions of the file that differ "
+                       "in %s; run the whole file to make them comparable",
+                       col_text(tag, 0));
         }
     }
 }
@@ -257,11 +250,10 @@ static void note_outside(struct result_table *table,
     space_destroy(space);
     if (is_selected) {
         AUTO_REF struct ref ref = ref_load(reader, sweep->run->key);
-        add_note(table,
-                 mem_printf("the selected trial of %s is outside the edited space; "
-                            "to leave out such trials: winnow exclude %.8s%s",
-                            text_or(ref.name, ""), ref.run_id.hex,
-                            strbuf_cstr(&numbers)));
+        json_pushf(table->notes,
+                   "the selected trial of %s is outside the edited space; "
+                   "to leave out such trials: winnow exclude %.8s%s",
+                   text_or(ref.name, ""), ref.run_id.hex, strbuf_cstr(&numbers));
     }
 }
 
@@ -293,9 +285,10 @@ static void note_steps(struct result_table *table)
         const char *name = json_string_value(json_array_get(table->shown, i));
         long long runs = json_int(table->metrics, name);
         if (runs > 0) {
-            add_note(table, mem_printf("in %lld run%s, %s has no value at that step, "
-                                       "so its last value is used",
-                                       runs, runs == 1 ? "" : "s", name));
+            json_pushf(table->notes,
+                       "in %lld run%s, %s has no value at that step, "
+                       "so its last value is used",
+                       runs, runs == 1 ? "" : "s", name);
         }
     }
 }
@@ -318,9 +311,10 @@ static void note_passed_over(struct result_table *table)
         cells += passes_over_better_mean(table->set.results.cells.ptr[i]);
     }
     if (cells > 0) {
-        add_note(table, mem_printf("in %zu cell%s, a configuration with a better mean "
-                                   "lacks runs, so it was not selected",
-                                   cells, cells == 1 ? "" : "s"));
+        json_pushf(table->notes,
+                   "in %zu cell%s, a configuration with a better mean "
+                   "lacks runs, so it was not selected",
+                   cells, cells == 1 ? "" : "s");
     }
 }
 
@@ -333,17 +327,17 @@ static void note_bias(struct result_table *table)
         enum param_role role = param_role_of(name);
         if (role == PARAM_ROLE_SEED || role == PARAM_ROLE_FOLD
             || param_names_dataset(name)) {
-            add_note(table,
-                     mem_printf("each cell shows only its best %s; add it to --by to "
-                                "compare them, or to --over to average them",
-                                name));
+            json_pushf(table->notes,
+                       "each cell shows only its best %s; add it to --by to "
+                       "compare them, or to --over to average them",
+                       name);
         }
     }
     if (json_array_size(table->selected) > 0 && choice->metric_source == CHOICE_GIVEN
         && name_phase(str_from(choice->metric)) == DATA_PHASE_TEST) {
-        add_note(table,
-                 mem_printf("this selects on test data; to only report %s, use --show",
-                            choice->metric));
+        json_pushf(table->notes,
+                   "this selects on test data; to only report %s, use --show",
+                   choice->metric);
     }
 }
 
@@ -353,7 +347,7 @@ void result_table_explain(struct result_table *table)
     const char *averaged = json_string_value(json_array_get(table->averaged, 0));
     table->caption = make_caption(table, &survey);
     if (table->set.results.cells.len == 0) {
-        add_note(table, mem_strdup("no runs match"));
+        json_pushf(table->notes, "no runs match");
     }
     note_left_out(table);
     note_passed_over(table);
@@ -362,34 +356,31 @@ void result_table_explain(struct result_table *table)
     note_edits(table);
     note_steps(table);
     if (table->set.objectives_differ && !table->set.uses_own_objectives) {
-        add_note(
-            table,
-            mem_printf("the cells have different objectives, but all are judged by "
-                       "that of the first (%s); add all keys of the matrix to --by",
-                       table->set.choice.metric));
+        json_pushf(table->notes,
+                   "the cells have different objectives, but all are judged by "
+                   "that of the first (%s); add all keys of the matrix to --by",
+                   table->set.choice.metric);
     }
     if (table->set.counts_running && table->outcomes[OUTCOME_RESULT] > 0) {
-        add_note(
-            table,
-            mem_strdup(
-                "no run has finished, so running ones count with their latest values"));
+        json_pushf(
+            table->notes,
+            "no run has finished, so running ones count with their latest values");
     }
     if (survey.has_confirmed && survey.has_unconfirmed) {
-        add_note(
-            table,
-            mem_strdup(
-                "only some cells were confirmed; these leave out their first run"));
+        json_pushf(table->notes,
+                   "only some cells were confirmed; these leave out their first run");
     }
     if (survey.duplicates > 0 && averaged != NULL) {
-        add_note(table,
-                 mem_printf("%zu averaged runs have the %s of another one; if they are "
-                            "different methods, add " RESULT_RUN_NAME " to --by",
-                            survey.duplicates, averaged));
+        json_pushf(table->notes,
+                   "%zu averaged runs have the %s of another one; if they are "
+                   "different methods, add " RESULT_RUN_NAME " to --by",
+                   survey.duplicates, averaged);
     }
     if (table->usual_runs == 1 && averaged != NULL && table->selects
         && table->set.sweeps.len == 0) {
-        add_note(table, mem_printf("no two results differ only in %s; to average other "
-                                   "differences too, name them all with --over",
-                                   averaged));
+        json_pushf(table->notes,
+                   "no two results differ only in %s; to average other "
+                   "differences too, name them all with --over",
+                   averaged);
     }
 }
