@@ -118,6 +118,7 @@ static void init_fini(struct init *init)
     init_run_fini(&init->run);
     json_decref(init->input.outputs);
     json_decref(init->input.writes);
+    json_decref(init->input.refused_lists);
 }
 
 static enum err_code
@@ -274,7 +275,7 @@ static size_t count_writes(const struct init *init, const char *kind)
     return json_object_size(json_object_get(init->input.writes, kind));
 }
 
-/* Runs the draft, and again without a link that made it fail. */
+/* Runs the draft, and again without a list or a link that made it fail. */
 static enum err_code run_draft(struct init *init, struct err *err)
 {
     for (;;) {
@@ -289,6 +290,16 @@ static enum err_code run_draft(struct init *init, struct err *err)
         if (strcmp(json_text(report, "end"), "failed") != 0) {
             json_push(init->reports, mem_take(&report));
             return ERR_OK;
+        }
+        const char *list = infer_refused_list(&init->draft, report);
+        if (list != NULL) {
+            output_say("the program fails on %s as one value, so each item is tried",
+                       list);
+            json_put_bool(init->input.refused_lists, list, true);
+            if (redraft(init, err) != ERR_OK) {
+                return err->code;
+            }
+            continue;
         }
         if (count_writes(init, "refused") == refused) {
             try_draft_show(report);
@@ -323,6 +334,7 @@ static enum err_code verify(struct init *init, struct err *err)
     }
     init->input.reports = init->reports = json_array();
     init->input.writes = outside_writes_create();
+    init->input.refused_lists = json_object();
     do {
         if (run_draft(init, err) != ERR_OK || redraft(init, err) != ERR_OK) {
             return err->code;

@@ -3,6 +3,9 @@
  * see a command for one run, in which each of them is replaced by its first value. */
 #include "client/init/internal.h"
 
+#include "base/json_reader.h"
+#include "core/error_line.h"
+
 static bool is_option(const char *word)
 {
     return finds("^--?[A-Za-z][^=]*$", str_from(word));
@@ -59,6 +62,27 @@ static bool takes_commas(const struct setting *setting, const char *text)
                                "gpu gpus gpu_id gpu_ids *device *devices device_ids");
 }
 
+/* As in `args.optimizer == "sgd"`: such tests are the choices that it does not declare.
+ */
+static bool is_compared_with_item(const struct inference *init,
+                                  const struct setting *setting,
+                                  const char *text)
+{
+    AUTO_RANGE_TEXT struct range_text list = range_text_parse(str_from(text));
+    AUTO_FREE char *name = setting_identifier(setting);
+    AUTO_FREE char *splits =
+        mem_printf("\\b\\Q%s\\E\\b.*split\\(|split\\(.*\\b\\Q%s\\E\\b", name, name);
+    struct str source = strbuf_str(&init->source);
+    bool found = false;
+    for (size_t i = 0; name[0] != '\0' && i < list.items.len && !found; i++) {
+        AUTO_FREE char *test =
+            mem_printf("(?i)\\b\\Q%s\\E(\\.\\w+\\(\\))? *[=!]= *[\"']\\Q%.*s\\E[\"']",
+                       name, STR_ARG(list.items.ptr[i]));
+        found = finds(test, source);
+    }
+    return found && !finds(splits, source);
+}
+
 static bool is_range(struct inference *init,
                      const struct command_range *range,
                      const struct setting *setting)
@@ -71,8 +95,8 @@ static bool is_range(struct inference *init,
     }
     if (range->kind == RANGE_INTERVAL) {
         if (is_text) {
-            inference_note(init, "%s takes text, so %s is passed as it is.",
-                           range->name, range->text);
+            json_pushf(init->result->notes, "%s takes text, so %s is passed as it is.",
+                       range->name, range->text);
         }
         return !is_text;
     }
@@ -80,12 +104,16 @@ static bool is_range(struct inference *init,
         return false;
     }
     if (meaning_has_name(setting, "*seed") || setting->choices_len > 0
-        || (!is_text && setting->type != SETTING_ANY)) {
+        || (!is_text && setting->type != SETTING_ANY)
+        || json_flag(init->input.refused_lists, range->text)
+        || is_compared_with_item(init, setting, range->text)) {
         return true;
     }
-    inference_note(
-        init, "%s%s%s is passed as one value. To try each item, write 'choice(%s)'.",
-        range->name, range->name[0] != '\0' ? " " : "", range->text, range->text);
+    json_array_append_new(init->result->whole_lists, json_string(range->text));
+    json_pushf(init->result->notes,
+               "%s%s%s is passed as one value. To try each item, write 'choice(%s)'.",
+               range->name, range->name[0] != '\0' ? " " : "", range->text,
+               range->text);
     return false;
 }
 
@@ -247,4 +275,18 @@ void command_ranges_pass_variables(struct inference *init)
         init->line.environment.ptr[range->index] = pattern;
         vec_push(&init->line.patterns, pattern);
     }
+}
+
+const char *infer_refused_list(const struct infer_result *result, const json_t *report)
+{
+    AUTO_STRBUF struct strbuf error = STRBUF_INIT(YAML_BYTES_MAX);
+    size_t len = json_array_size(result->whole_lists);
+    error_line(str_from(json_text(report, "last_lines")), &error);
+    for (size_t i = 0; i < len; i++) {
+        const char *list = json_string_value(json_array_get(result->whole_lists, i));
+        if (str_contains(strbuf_str(&error), list)) {
+            return list;
+        }
+    }
+    return NULL;
 }

@@ -3,7 +3,6 @@
  * source, or its MLproject file. */
 #include "client/init/init.h"
 
-#include <stdarg.h>
 #include <strings.h>
 
 #include "base/sys/fsx.h"
@@ -24,16 +23,6 @@ static void init_fini(struct inference *init)
     vec_fini(&init->ranges.words);
     vec_fini(&init->ranges.variables);
     vec_fini(&init->metrics);
-}
-
-void inference_note(struct inference *init, const char *format, ...)
-{
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(YAML_BYTES_MAX);
-    va_list args;
-    va_start(args, format);
-    strbuf_addv(&text, format, args);
-    va_end(args);
-    json_push(init->result->notes, json_utf8(strbuf_cstr(&text)));
 }
 
 /* ---- programs ---- */
@@ -375,9 +364,9 @@ static void draft_search(struct inference *init, bool has_curve)
         if (row->axis == NULL) {
             tuned++;
         } else {
-            inference_note(init,
-                           "Each %s gets its own sweep and best trial (a matrix).",
-                           row->name);
+            json_pushf(init->result->notes,
+                       "Each %s gets its own sweep and best trial (a matrix).",
+                       row->name);
         }
     }
     draft->is_fixed = has_only_lists && tuned == 0;
@@ -386,7 +375,7 @@ static void draft_search(struct inference *init, bool has_curve)
     }
     if (has_only_lists && init->input.trials == 0 && init->input.time_ms == 0) {
         draft_add_key(draft, "search", "{sampler: grid}", "runs every combination");
-        inference_note(init, "Every combination runs to its end (a grid).");
+        json_pushf(init->result->notes, "Every combination runs to its end (a grid).");
         return;
     }
     if (has_curve) {
@@ -510,6 +499,7 @@ void infer_result_fini(struct infer_result *result)
     mem_free(result->searched);
     json_decref(result->notes);
     json_decref(result->checks);
+    json_decref(result->whole_lists);
     sweep_spec_destroy(result->spec);
     mem_free(result->shared_file);
     mem_free(result->too_large);
@@ -546,6 +536,7 @@ static enum err_code infer_command(struct infer_input input,
     result->settings = json_object();
     result->notes = json_array();
     result->checks = json_array();
+    result->whole_lists = json_array();
     result->is_cut_short =
         strcmp(json_text(json_array_get(input.reports, 0), "end"), "stopped") == 0;
     settings_init(&init.settings);

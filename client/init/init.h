@@ -305,6 +305,7 @@ struct infer_input {
     const json_t *reports; /* of up to two trials, see `needs_trial`; or NULL */
     json_t *outputs;       /* see struct program */
     json_t *writes;        /* of all trials, see outside_writes_create; or NULL */
+    json_t *refused_lists; /* keys: those of infer_refused_list; or NULL */
 
     /* What the user has stated or answered. */
     const char *metric; /* the objective; may be NULL */
@@ -337,7 +338,8 @@ struct infer_result {
     uint64_t cells;          /* 1 without a matrix */
     json_t *notes;           /* sentences for the review */
     json_t *checks;          /* the comments that are marked DRAFT_CHECK */
-    bool has_ranges;         /* in the user's command */
+    json_t *whole_lists; /* texts with commas that are passed as one value, in doubt */
+    bool has_ranges;     /* in the user's command */
     /* By name, the objective and then its alternatives: {line, read}, and {value, min,
      * max, count} if a trial reported it. Empty if none was found. */
     json_t *metrics;
@@ -356,6 +358,8 @@ struct infer_result {
 void infer_result_fini(struct infer_result *result);
 /* NULL if no objective was found. */
 const char *infer_result_metric(const struct infer_result *result);
+/* The one of `whole_lists` that a failed trial's error quotes; NULL: none. */
+const char *infer_refused_list(const struct infer_result *result, const json_t *report);
 
 /* Inspects the command, and replaces *result. `warn` may be NULL, but not `err`. */
 enum err_code infer_sweep_file(struct infer_input input,

@@ -140,9 +140,6 @@ struct inference {
     VEC(const char *) metrics; /* items of `metrics`, as YAML */
 };
 
-/* infer.c: adds a sentence to the review. */
-void inference_note(struct inference *init, const char *format, ...) PRINTF_LIKE(2, 3);
-
 /* command_ranges.c: replaces all that looks like a range, before the program is
  * inspected. */
 void command_ranges_find(struct inference *init, bool has_entry_point);

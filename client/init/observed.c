@@ -47,15 +47,15 @@ void observed_delivery(struct inference *init,
                                         "its command in the shell script.",
                             setting->flag));
     } else if (strcmp(status, "contradicted") == 0) {
-        inference_note(init,
-                       "The program reported another %s than it was given; `winnow "
-                       "plan --try` shows where.",
-                       parameter);
+        json_pushf(init->result->notes,
+                   "The program reported another %s than it was given; `winnow "
+                   "plan --try` shows where.",
+                   parameter);
     } else if (is_doubtful && delivery != NULL) {
-        inference_note(init,
-                       "Could not confirm that %s reaches the program: it is neither "
-                       "in its help nor in its output.",
-                       setting->flag);
+        json_pushf(init->result->notes,
+                   "Could not confirm that %s reaches the program: it is neither "
+                   "in its help nor in its output.",
+                   setting->flag);
     }
 }
 

@@ -81,6 +81,7 @@ void seed_draft(struct inference *init)
         seed->range != NULL ? "a trial's result is the mean of these runs"
                             : "the seed of all trials; `winnow confirm` tries others");
     if (seed->range != NULL) {
-        inference_note(init, "Each trial is repeated with the seeds %s.", seeds);
+        json_pushf(init->result->notes, "Each trial is repeated with the seeds %s.",
+                   seeds);
     }
 }

@@ -59,6 +59,20 @@ def ranges_and_values(lab):
         assert cause in init(lab, "-o - python3 train.py " + words, status=2).err
 
 
+def lists_without_declared_choices(lab):
+    lab.write("u.py", """import argparse
+p = argparse.ArgumentParser()
+for name in "--opt", "--act", "--parts":
+    p.add_argument(name)
+a = p.parse_args()
+parts = [] if a.parts == "x" else a.parts.split(",")
+print("val_loss:", {"relu": 10, "tanh": 20}[a.act] + (a.opt == "sgd") + 100 * len(parts))
+""")
+    result = init(lab, RUN + "python3 u.py --opt adam,sgd --act relu,tanh --parts x,y")
+    assert "fails on relu,tanh" in result.err and "x,y is passed as one" in result.err, result
+    equal(sorted(trial["value"] for trial in lab.json("trials", "last")), [210, 211, 220, 221])
+
+
 def constants_by_name(lab):
     lab.write("c.py", "LR = 0.1\nDROPOUT = 0.2\nprint('val_loss', LR + DROPOUT)")
     assert "winnow script LR={LR} python3 c.py\n" in init(lab, "-o - python3 c.py LR=0.1..1").out
@@ -118,4 +132,4 @@ def set_takes_ranges(lab):
 
 
 main(ranges_and_values, constants_by_name, a_grid_runs_once, only_seeds, more_trials_continue,
-     shell_scripts, variables_and_shell_lines, set_takes_ranges)
+     shell_scripts, variables_and_shell_lines, set_takes_ranges, lists_without_declared_choices)
