@@ -51,7 +51,7 @@ static void warn_of_removed_seeds(struct look *look, const json_t *items, warn_f
         }
         if (!has_warned) {
             warn("a trial's own files, log and curves here are of a seed that was "
-                 "removed from the sweep file");
+                 "removed from the sweep file, or that diverged and ran again");
             has_warned = true;
         }
         const char *run = json_str(trial_first_run(trial), "run_id");

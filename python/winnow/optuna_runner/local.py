@@ -47,10 +47,14 @@ def choose_place(driver: Driver, study: Any, arguments: dict[str, Any]) -> Place
         return Place.REPLAY
     if driver.options.can_use_driver and _needs_driver(driver, study, arguments):
         return Place.DRIVER
-    close_connections(study)
+    close_connections()
     _fork.detach_tqdm()
     _fork.before_fork()
-    return Place.REPLAY if driver.fork_check.obstacle(driver.run.lock_descriptor) else Place.WORKERS
+    obstacle = driver.fork_check.obstacle(driver.run.lock_descriptor)
+    if obstacle and not driver.options.quiet:
+        driver.warn_once("fork", f"the script {obstacle}, so it cannot be forked, and its code "
+                         "before optimize runs again for trials; --slots 1 avoids that")
+    return Place.REPLAY if obstacle else Place.WORKERS
 
 
 def _modified_times(names: set[str]) -> set[tuple[str, int]]:

@@ -338,18 +338,19 @@ class OptimizeCall:
 
     def _accept_stored(self, files: SweepDirectory, writer: StudyWriter) -> set[int]:
         """Returns the indexes of the trials from before an interruption."""
-        in_driver, callbacks, seen = self._place is Place.DRIVER, self._callbacks, set()
-        if in_driver:
-            self._state = SavedState(self._arguments["func"], callbacks, files)
-            self._callbacks = [one for one in callbacks if one not in self._state.dependent]
+        callbacks, seen = self._callbacks, set[int]()
+        self._state = SavedState(
+            self._arguments["func"] if self._place is Place.DRIVER else None, callbacks, files,
+            isinstance(self._study._storage, optuna.storages.InMemoryStorage))
+        self._callbacks = [one for one in callbacks if one not in self._state.dependent]
         for entry in files.results():
+            if not seen and (lost := self._state.restore()):
+                notify("trials from before the interruption are in the study, but their changes "
+                       f"to {quoted(lost)} are lost")
             seen.add(entry["index"])
             self._started = time.monotonic() - entry["elapsed"]
             self._accept(entry, writer, files)
         self._callbacks = callbacks
-        if in_driver and seen and (lost := self._state.restore()):
-            notify("trials from before the interruption are in the study, but their changes to "
-                   f"{quoted(lost)} are lost")
         return seen
 
     def _launch(self, job: dict[str, Any], files: SweepDirectory, writer: StudyWriter,
@@ -361,12 +362,12 @@ class OptimizeCall:
             if self._place is not Place.REPLAY:
                 listener = stack.enter_context(server.listening(files))
             sweep = stack.enter_context(self._start(files))
+            self._state.save()
             self._is_stopping = False
             self._stop_if_over(sweep, files)
             if self._place is Place.WORKERS:
                 stack.enter_context(local.in_workers(listener, sweep))
             elif self._place is Place.DRIVER:
-                self._state.save()
                 for entry in local.in_driver(listener, sweep, seen, self._started):
                     seen.add(entry["index"])
                     self._accept(entry, writer, files)
@@ -434,6 +435,7 @@ class OptimizeCall:
             if entry is not None:
                 files.add_result(entry)
                 self._accept(entry, writer, files)
+                self._state.save()
             self._stop_if_over(sweep, files)
             files.finish_callbacks(trial.number)
 

@@ -54,15 +54,19 @@ class _Variable:
 
 
 class SavedState:
-    def __init__(self, objective: Any, callbacks: list[Any], files: SweepDirectory) -> None:
+    def __init__(self, objective: Any, callbacks: list[Any], files: SweepDirectory,
+                 is_rebuilt: bool) -> None:
+        """`objective` is None if it runs elsewhere. `is_rebuilt`: resuming adds the trials to the
+        study again, so most callbacks regain their state by being called."""
         self._path = files.path("variables")
-        changed = changed_variables(objective)
+        changed = [] if objective is None else changed_variables(objective)
         # Called again for earlier trials, these would not find what the objective left for them.
         self.dependent = [one for one in callbacks if (set(changed) - {"self"}) & {
             *dependencies(one).words, *map(root_of, dependencies(one).values)}
             or (changed and hasattr(one, "__self__"))]
-        self._variables = [_Variable(function, name) for function in (objective, *self.dependent)
-                           for name in changed_variables(function)]
+        functions = [objective, *(self.dependent if is_rebuilt else callbacks)]
+        self._variables = [_Variable(function, name) for function in functions
+                           if function is not None for name in changed_variables(function)]
 
     def save(self) -> None:
         if self._variables:

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import copy
 import functools
+import gc
 import operator
 import os
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -115,8 +117,10 @@ class TrialStorage(InMemoryStorage):
         return BaseStorage.get_best_trial(self, study_id)
 
 
-def close_connections(study: Any) -> None:
-    """They would keep the script from being forked. SQLAlchemy opens them again on demand."""
-    engine = getattr(getattr(study._storage, "_backend", study._storage), "engine", None)
-    if engine is not None and engine.url.database and "memory" not in str(engine.url):
-        engine.dispose()
+def close_connections() -> None:
+    """Those of any study would keep the script from being forked. SQLAlchemy opens them again on
+    demand."""
+    for one in gc.get_objects() if "sqlalchemy" in sys.modules else ():
+        engine = vars(one).get("engine") if type(one) is optuna.storages.RDBStorage else None
+        if engine is not None and engine.url.database and "memory" not in str(engine.url):
+            engine.dispose()

@@ -73,6 +73,30 @@ def workers_have_their_gpu_and_usage(lab):
     assert all(trial["cpu_ms"] >= 99 for trial in lab.json("trials", "last"))
 
 
+def stored_studies_fork_and_restore_callbacks(lab):
+    script = """
+        note("starts", 1)
+        class Counter:
+            count = 0
+            def __call__(self, study, trial): self.count += 1
+        best, counter = 99, Counter()
+        def keep(study, trial):
+            global best
+            best = min(best, trial.value)
+            if counter.count == 2 and not os.path.exists("killed"):
+                note("killed", 1)
+                os._exit(3)
+        other, study = (optuna.create_study(storage="sqlite:///s.db", study_name=name,
+                                            load_if_exists=True) for name in "ab")
+        study.optimize(lambda trial: trial.number + trial.suggest_int("x", 0, 0), n_trials=6,
+                       callbacks=[keep, counter])
+        assert best <= 1 and counter.count >= 5, (best, counter.count)
+    """
+    run(lab, script, status=3)
+    run(lab, script)
+    equal(len(lab.lines("starts")), 2)
+
+
 def crashes_are_survived(lab):
     for slots in 1, 2:
         run(lab, """
@@ -161,4 +185,5 @@ if importlib.util.find_spec("optuna") is None:
 else:
     main(shared_state_is_found, same_as_optuna, crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
-         workers_have_their_gpu_and_usage, optuna_runner.pruning, optuna_runner.interrupt)
+         workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
+         optuna_runner.pruning, optuna_runner.interrupt)
