@@ -91,6 +91,14 @@ def replace_search(site: Path) -> None:
     page.write_bytes(page.read_bytes().replace(b"</body>", scripts.encode() + b"</body>"))
 
 
+def supply_jquery(site: Path) -> None:
+    """Debian 12's theme ships it under another version's name. The menu needs it."""
+    wanted = re.search(r"js/jquery-[\w.]+", (site / "index.html").read_text(encoding="utf-8"))
+    for shipped in site.glob("js/jquery-*"):
+        if wanted and not (site / wanted[0]).exists():
+            shipped.rename(site / wanted[0])
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("directory", nargs="?", type=Path, default=TOP / "build",
@@ -106,6 +114,7 @@ def main() -> None:
             "extra_css": ["site.css"], "nav": navigation()}))
         if subprocess.call(["mkdocs", "build", "--strict"], cwd=scratch) != 0:
             sys.exit(1)
+    supply_jquery(site)
     replace_search(site)
     print(f"open {site / 'index.html'}")
 

@@ -56,7 +56,8 @@ static json_t *list_words(json_t *words)
     return list;
 }
 
-/* `fallback` is assumed for a reader that checks the type by itself. */
+/* `fallback` is assumed for a reader that does not use spec_read.h to check the type.
+ */
 static void
 add_scalars(struct position at, unsigned fallback, json_t *schema, json_t *types)
 {
@@ -128,6 +129,35 @@ static char *required_entries(const char *key)
     return strbuf_take(&text);
 }
 
+/* Takes the schema. Two pruners, say, may give one key different meanings. */
+static void add_property(json_t *properties, const char *key, json_t *schema)
+{
+    const json_t *known = json_object_get(properties, key);
+    if (known != NULL && !json_equal(known, schema)) {
+        IGNORE_ERR(json_object_clear(schema), "it is an object");
+    }
+    json_put(properties, key, schema);
+}
+
+/* For a key that is read only beside one of the others, as `scale` is beside `float`.
+ */
+static json_t *describe_dependent(struct position at, const char *key, json_t *others)
+{
+    AUTO_JSON json_t *found = json_object();
+    const char *other = NULL;
+    const json_t *unused = NULL;
+    json_object_foreach(others, other, unused)
+    {
+        AUTO_FREE char *open = mem_printf("{%s: [1, 2], %s: ", other, key);
+        AUTO_JSON json_t *schema = describe_inside(at, open, "}");
+        if (json_object_size(schema) > 0) {
+            add_property(found, key, mem_take(&schema));
+        }
+    }
+    return json_object_size(found) > 0 ? json_incref(json_object_get(found, key))
+                                       : json_object();
+}
+
 /* Adds the keys that are read beside `entry`. Returns whether others are refused. */
 static bool add_keys(struct position at, const char *entry, json_t *properties)
 {
@@ -144,12 +174,11 @@ static bool add_keys(struct position at, const char *entry, json_t *properties)
             continue;
         }
         json_t *schema = describe_inside(at, open, "}");
-        const json_t *known = json_object_get(properties, key);
-        /* Two pruners may give one name different meanings. */
-        if (known != NULL && !json_equal(known, schema)) {
-            IGNORE_ERR(json_object_clear(schema), "it is an object");
+        if (json_object_size(schema) == 0 && others[0] == '\0') {
+            json_decref(schema);
+            schema = describe_dependent(at, key, trace.keys);
         }
-        json_put(properties, key, schema);
+        add_property(properties, key, schema);
     }
     return trace.has_all_keys;
 }

@@ -233,7 +233,7 @@ static void read_all(struct spec_item root,
                   spec_describe(root.node, found));
         return;
     }
-    if (yaml_get(root.node, "matrix") != NULL) {
+    if (spec_map(spec_get(root, "matrix")).item.node != NULL) {
         spec_fail(spec_get(root, "matrix"),
                   "'matrix' defines several sweeps, but this command needs a single "
                   "one; a matrix file works with winnow run, submit and plan");

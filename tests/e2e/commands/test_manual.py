@@ -15,10 +15,12 @@ DOCS = Path(repo("docs"))
 BROWSER = "chromium-headless-shell"
 VALID = ["objective: {metric: a, goal: maximize, read: mean5}", "pools: ./site",
          "run: {parallel: auto, resources: {gpus: 0.5}}", "project: {copy: true, rev: 1234}",
-         "project: {env: {docker_env: {image: a, environment: [[A, b]]}}}"]
+         "project: {env: {docker_env: {image: a, environment: [[A, b]]}}}",
+         "space: {x: {choice: [a, b], guess: a, when: y > 1}, y: {float: [0, 2], step: 0.5}}"]
 INVALID = ["budgte: {}", "budget: {trails: 5}", "budget: {trials: many}", "objective: loss",
            "objective: {goal: up}", "space: {x: {flaot: [0, 1]}}", "run: {preload: 3}",
-           "stop: {pruner: asha, eat: 3}", "search: {sampler: tep}", "pools: [{max_jobs: []}]"]
+           "stop: {pruner: asha, eat: 3}", "search: {sampler: tep}", "pools: [{max_jobs: []}]",
+           "space: {x: {float: [1, 2], scale: logg}}", "on_log: [{mach: a, do: tag}]", "matrix: 3"]
 
 
 def the_program_has_every_page(lab):
@@ -63,6 +65,7 @@ def the_site_is_searched_offline(lab):
     found = re.findall(r'<h3><a href="([^"]+)"', page)
     assert "docs/guides/managing-sweeps.html#resume-an-interrupted-sweep" in found[:5], found
     assert not re.search(r'<(script|link)[^>]*="(https?:)?//', page), page
+    assert Path(lab.path("site"), re.search(r"js/jquery[^\"]+", page)[0]).exists()
 
 
 if not (shutil.which("mkdocs") and shutil.which(BROWSER)
