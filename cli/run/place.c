@@ -67,8 +67,9 @@ enum err_code place_check_options(const struct opts *opts, struct err *err)
         if (!pool_has_key(opts, opts->repeats[i].value)) {
             return err_set(err, ERR_USAGE,
                            "--set %s: here --set takes keys of the pool of --pool; "
-                           "change the sweep with winnow edit",
-                           opts->repeats[i].value);
+                           "%schange the sweep with winnow edit",
+                           opts->repeats[i].value,
+                           opt_given(opts, OPT_POOL) ? "" : "add that option, or ");
         }
     }
     AUTO_FREE char *unused = NULL;

@@ -182,7 +182,7 @@ struct engine_curve {
 };
 
 /* After replay: names what early stopping needs of finished trials, and of those that
- * may go on from a checkpoint; the parts of one trial in order. A sweep that has ended
+ * may resume from a checkpoint; the parts of one trial in order. A sweep that has ended
  * needs nothing until it is continued, so call this again after each event. */
 typedef void (*engine_curve_fn)(void *ctx, const struct engine_curve *curve);
 void engine_each_curve(struct engine *engine, engine_curve_fn fn, void *ctx);

@@ -398,6 +398,9 @@ static bool is_at_max_waiting(const struct pool *pool, struct mono now)
  * watches, and failing jobs do not stop one that is both. */
 static bool has_failed_too_often(const struct pool *pool)
 {
+    if (pool->is_used_up && pool->fails > 0) {
+        return true; /* a later step would have even less time */
+    }
     bool persists = pool->refused ? pool->proven || pool->is_unattended
                                   : pool->proven && pool->is_unattended;
     return !persists

@@ -28,6 +28,7 @@ static void fail(struct pool *pool, bool refused, struct mono now)
     unsigned doublings = pool->fails < most ? pool->fails : most;
     pool->fails++;
     pool->refused = refused;
+    pool->is_used_up = false;
     pool->not_before = mono_add_ms(now, POOL_BACKOFF_MS << doublings);
 }
 
@@ -95,7 +96,11 @@ static void end_job(struct pool *pool,
                            words[0] != '\0' ? ": " : "", words);
     } else if (job->seen && !job->worked && pool->wanted) {
         fail(pool, false, now);
-        cause = mem_strdup("its agent got no trial: none may fit its time or its room");
+        pool->is_used_up = (pool->features & POOL_RUNS_STEPS) != 0;
+        cause = mem_strdup(
+            pool->is_used_up
+                ? "no trial fits the rest of this allocation"
+                : "its agent got no trial: none may fit its time or its room");
     } else {
         cause = mem_strdup(words[0] != '\0' ? words : "ended");
     }

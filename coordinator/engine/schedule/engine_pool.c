@@ -312,8 +312,12 @@ stop(struct engine *engine, const struct pool *pool, struct effects *effects)
 {
     AUTO_FREE char *text = mem_strdup(pool->text);
     AUTO_FREE char *cause =
-        mem_printf("%u jobs in a row came to nothing: %s", pool->fails,
-                   pool->last_words != NULL ? pool->last_words : "no cause known");
+        pool->is_used_up
+            ? mem_strdup("no more trials fit this allocation; to continue, run the "
+                         "same command in a new one")
+            : mem_printf("%u jobs in a row came to nothing: %s", pool->fails,
+                         pool->last_words != NULL ? pool->last_words
+                                                  : "no cause known");
     struct rec_pool stopped = {
         .pool = pool->key, .text = text, .stopped = true, .holder = pool->holder
     };
@@ -467,7 +471,8 @@ void engine_on_pool_response(struct engine *engine,
                && response->call != POOL_LOOK && !is_repeated) {
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s': %s", pool->spec->name, response->text));
-    } else if (was_healthy && pool->fails > 0 && pool->last_words != NULL) {
+    } else if (was_healthy && pool->fails > 0 && !pool->is_used_up
+               && pool->last_words != NULL) {
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s': a job failed: %s", pool->spec->name,
                                pool->last_words));

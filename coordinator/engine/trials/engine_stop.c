@@ -691,7 +691,7 @@ static void ask_finished(const struct asking *asking, const struct sweep *sweep)
     }
 }
 
-/* Trials that may go on from a checkpoint. Their live attempt's points came with its
+/* Trials that may resume from a checkpoint. Their live attempt's points came with its
  * records, but before those of the attempts that it goes on from. */
 static void ask_joined(const struct asking *asking, const struct sweep *sweep)
 {

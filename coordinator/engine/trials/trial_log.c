@@ -41,7 +41,7 @@ void engine_on_log(struct engine *engine,
         if (log->offset <= from && end > from) {
             keep_log(engine, trial, log, from, effects);
         } else {
-            end = from; /* all of it is kept already, or it lies behind a gap */
+            end = from; /* already stored, or earlier bytes are missing */
         }
     }
     struct message message = { .kind = TO_AGENT_LOG_ACK,

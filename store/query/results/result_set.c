@@ -262,7 +262,7 @@ static void compare_keys(struct result_set *set)
         json_t *key = json_array_get(set->keys, i);
         struct result_param *param =
             run_table_param(&set->results, json_string_value(key));
-        /* Each cell was tuned by itself, and may have settings of its own. */
+        /* Cells are tuned separately, and may have different settings. */
         if (param->is_averaged && !param->is_compared
             && param->role == PARAM_ROLE_SETTING) {
             param->is_averaged = false;

@@ -68,6 +68,20 @@ static void test_a_job_is_for_as_many_trials_as_it_has_slots(void **state)
     pool_rig_fini(&rig);
 }
 
+static void test_steps_end_when_no_trial_fits(void **state)
+{
+    UNUSED(state);
+    struct pool_rig rig;
+    pool_rig_init(&rig);
+    pool_rig_add(&rig, "{kind: srun, max_jobs: 1}", 0);
+    pool_rig_wait(&rig, 3);
+    uint32_t step = pool_rig_ask(&rig);
+    pool_rig_agent(&rig, step, true, false);
+    pool_rig_agent(&rig, step, false, false);
+    assert_int_equal(pool_rig_look_until(&rig, "winnow-0-1\tended\t\t\n"), POOL_STOP);
+    pool_rig_fini(&rig);
+}
+
 static void test_who_is_served(void **state)
 {
     UNUSED(state);
@@ -348,6 +362,7 @@ int main(void)
         TEST(test_the_first_goes_alone),
         TEST(test_a_job_is_for_as_many_trials_as_it_has_slots),
         TEST(test_who_is_served),
+        TEST(test_steps_end_when_no_trial_fits),
         TEST(test_refusals_back_off_and_stop),
         TEST(test_a_limit_of_the_site),
         TEST(test_jobs_that_nobody_needs_go_back),
