@@ -320,6 +320,11 @@ void verdict_print(const struct rec_verdict *verdict,
         num_format_f64_about(verdict->forecast, limit);
         strbuf_addf(out, "; the forecast result %s is unlikely to be among the best",
                     limit);
+    } else if (!isnan(verdict->threshold) && !isnan(verdict->value)
+               && strcmp(verdict->rule, "threshold") == 0) {
+        /* Its limit may be on the good side. */
+        strbuf_addf(out, " is %s %s",
+                    verdict->value > verdict->threshold ? "above" : "below", limit);
     } else if (!isnan(verdict->threshold)) {
         bool tied = verdict->value == verdict->threshold;
         strbuf_addf(out, " is %s than %s", tied ? "no better" : "worse", limit);

@@ -135,7 +135,8 @@ def cut_off(lab):
         asked = [event for event in lab.json("explain", f"{sweep}/{number}")["events"]
                  if event["kind"] == "STOP_REQUESTED"]
         equal([event["by_agent"] for event in asked], [True])
-        assert f"loss {value!r} at step {step} is worse than" in asked[0]["cause"], asked
+        relation = "above" if asked[0]["rule"] == "threshold" else "worse than"
+        assert f"loss {value!r} at step {step} is {relation}" in asked[0]["cause"], asked
     flags = query(lab, "SELECT count(*) FROM events WHERE kind = 8 AND flags & ?", BY_AGENT)
     equal(flags, [(len(stopped),)])
     for process in [*agents, coordinator]:

@@ -33,7 +33,7 @@ budget: {{trials: 8}}
     equal(lab.lines("noted"), ["TERM"] * 8)
     for trial in lab.json("trials", "last"):
         equal((trial["state"], trial["value"], trial["step"]), ("pruned", 9, 3))
-        assert "threshold: loss 9 at step 3 is worse than 5" in trial["cause"], trial
+        assert "threshold: loss 9 at step 3 is above 5" in trial["cause"], trial
     for process in [agent, coordinator]:
         equal(process.end(), 0)
 
