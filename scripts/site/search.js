@@ -16,10 +16,17 @@ function element(name, properties, ...children) {
   return node;
 }
 
+// lunr ranks one word in a title above all of them in the text. The questions are in users' words.
+function weight({ ref, score, matchData }) {
+  const isQuestion = sections[ref].location.includes("how-do-i");
+  return score * Object.keys(matchData.metadata).length * (isQuestion ? 2 : 1);
+}
+
 function search() {
   // In lunr's syntax, `--slots` and `goal: max` would be errors.
   const words = input.value.replace(/[^\p{L}\p{N}_.]+/gu, " ").trim();
-  const found = words ? index.search(words).slice(0, 30) : [];
+  const found = words
+    ? index.search(words).sort((a, b) => weight(b) - weight(a)).slice(0, 30) : [];
   results.replaceChildren(...found.map(({ ref }) => {
     const { location, title, text } = sections[ref];
     return element("article", {},
