@@ -27,19 +27,18 @@ static void check_match(struct spec_item item, enum log_action action)
 
 static void read_rule(struct spec_item item, struct log_rule *rule)
 {
-    static const char *const keys[] = { "match", "do" };
     const char *text = NULL;
-    if (item.node->kind == YAML_MAP && !spec_known_keys(item, keys, ARRAY_LEN(keys))) {
-        return;
-    }
-    if (yaml_get(item.node, "match") == NULL || yaml_get(item.node, "do") == NULL) {
+    struct spec_map map =
+        spec_map(item.node->kind == YAML_MAP ? item : spec_at(item, NULL));
+    struct spec_item match = spec_key(&map, "match");
+    struct spec_item action = spec_key(&map, "do");
+    spec_map_end(&map);
+    if (match.node == NULL || action.node == NULL) {
         spec_fail(item, "an item of 'on_log' must be {match: PATTERN, do: ACTION}, "
                         "where ACTION is no-retry, exclude-agent, fail-sweep or tag");
         return;
     }
-    struct spec_item match = spec_get(item, "match");
-    rule->action = actions[spec_word(spec_get(item, "do"), action_names,
-                                     ARRAY_LEN(action_names), 0)];
+    rule->action = actions[spec_word(action, action_names, ARRAY_LEN(action_names), 0)];
     if (spec_text(match, &text)) {
         rule->match = mem_strdup(text);
         check_match(match, rule->action);

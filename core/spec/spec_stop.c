@@ -221,8 +221,9 @@ void spec_print_stop(const struct sweep_spec *spec, struct strbuf *out)
     }
     strbuf_adds(out, "stop: ");
     open_brace(&spec->stop.rules[0], out);
-    strbuf_addf(out, ", metric: %s, goal: %s", spec->stop_metric,
-                goal_name(spec->stop_goal));
+    strbuf_adds(out, ", metric: ");
+    spec_print_text(spec->stop_metric, out);
+    strbuf_addf(out, ", goal: %s", goal_name(spec->stop_goal));
     strbuf_adds(out, spec->stop_advisory ? ", advisory: true" : "");
     put_rules(&spec->stop, out);
     strbuf_addc(out, '\n');
