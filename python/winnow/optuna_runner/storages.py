@@ -120,7 +120,11 @@ class TrialStorage(InMemoryStorage):
 def close_connections() -> None:
     """Those of any study would keep the script from being forked. SQLAlchemy opens them again on
     demand."""
-    for one in gc.get_objects() if "sqlalchemy" in sys.modules else ():
+    if "sqlalchemy" not in sys.modules:
+        return
+    gc.unfreeze()  # Frozen objects are not listed.
+    gc.collect()  # A discarded storage's engine is in a cycle.
+    for one in gc.get_objects():
         engine = vars(one).get("engine") if type(one) is optuna.storages.RDBStorage else None
         if engine is not None and engine.url.database and "memory" not in str(engine.url):
             engine.dispose()

@@ -86,8 +86,12 @@ def stored_studies_fork_and_restore_callbacks(lab):
             if counter.count == 2 and not os.path.exists("killed"):
                 note("killed", 1)
                 os._exit(3)
-        other, study = (optuna.create_study(storage="sqlite:///s.db", study_name=name,
-                                            load_if_exists=True) for name in "ab")
+        import sqlalchemy
+        def stored(name):  # Its connection stays open, as it does by default in SQLAlchemy 2.
+            storage = optuna.storages.RDBStorage(
+                "sqlite:///s.db", engine_kwargs={"poolclass": sqlalchemy.pool.QueuePool})
+            return optuna.create_study(storage=storage, study_name=name, load_if_exists=True)
+        other, study = map(stored, "ab")
         study.optimize(lambda trial: trial.number + trial.suggest_int("x", 0, 0), n_trials=6,
                        callbacks=[keep, counter])
         assert best <= 1 and counter.count >= 5, (best, counter.count)
