@@ -29,10 +29,10 @@ static const char *const reversing_words[] = { "negative",    "minus",    "drop"
                                                "reduction",   "decrease", "gap",
                                                "delta",       "diff",     "change",
                                                "improvement", NULL };
-static const char *const bookkeeping_words[] = { "timestamp", "runtime",  "second",
-                                                 "seconds",   "duration", "lr",
-                                                 "learning",  "pid",      "done",
-                                                 "norm",      "samples",  NULL };
+static const char *const bookkeeping_words[] = {
+    "timestamp", "runtime", "second", "seconds", "duration", "lr", "learning",
+    "pid",       "done",    "norm",   "samples", "sec",      NULL
+};
 static const char *const objective_names[] = { "value", "objective",
                                                "objective_value" };
 
@@ -131,8 +131,9 @@ static struct name_words classify_words(struct str name)
     /* These imply a split only as part of a name. */
     found.phases[DATA_PHASE_TRAIN] |=
         has_part(name, "batch", true) || has_part(name, "running", true);
-    found.phases[DATA_PHASE_VALIDATION] |=
-        has_part(name, "oob", true) || has_part(name, "va", true);
+    found.phases[DATA_PHASE_VALIDATION] |= has_part(name, "oob", true)
+                                           || has_part(name, "va", true)
+                                           || has_part(name, "vali", true);
     return found;
 }
 

@@ -62,25 +62,29 @@ static bool takes_commas(const struct setting *setting, const char *text)
                                "gpu gpus gpu_id gpu_ids *device *devices device_ids");
 }
 
-/* As in `args.optimizer == "sgd"`: such tests are the choices that it does not declare.
- */
-static bool is_compared_with_item(const struct inference *init,
-                                  const struct setting *setting,
-                                  const char *text)
+/* Choices that are not declared: the source tests for an item, as in
+ * `args.optimizer == "sgd"`, or the help names them all. */
+static bool has_informal_choices(const struct inference *init,
+                                 const struct setting *setting,
+                                 const char *text)
 {
     AUTO_RANGE_TEXT struct range_text list = range_text_parse(str_from(text));
     AUTO_FREE char *name = setting_identifier(setting);
     AUTO_FREE char *splits =
         mem_printf("\\b\\Q%s\\E\\b.*split\\(|split\\(.*\\b\\Q%s\\E\\b", name, name);
     struct str source = strbuf_str(&init->source);
+    struct str help = str_from(setting->description);
+    size_t named = 0;
     bool found = false;
     for (size_t i = 0; name[0] != '\0' && i < list.items.len && !found; i++) {
         AUTO_FREE char *test =
             mem_printf("(?i)\\b\\Q%s\\E(\\.\\w+\\(\\))? *[=!]= *[\"']\\Q%.*s\\E[\"']",
                        name, STR_ARG(list.items.ptr[i]));
         found = finds(test, source);
+        named += finds("^[A-Za-z].", list.items.ptr[i])
+                 && find_word(help, list.items.ptr[i], 0) < help.len;
     }
-    return found && !finds(splits, source);
+    return (found || named == list.items.len) && !finds(splits, source);
 }
 
 static bool is_range(struct inference *init,
@@ -106,7 +110,7 @@ static bool is_range(struct inference *init,
     if (meaning_has_name(setting, "*seed") || setting->choices_len > 0
         || (!is_text && setting->type != SETTING_ANY)
         || json_flag(init->input.refused_lists, range->text)
-        || is_compared_with_item(init, setting, range->text)) {
+        || has_informal_choices(init, setting, range->text)) {
         return true;
     }
     json_array_append_new(init->result->whole_lists, json_string(range->text));

@@ -5,6 +5,9 @@
 
 #define NUM "[-+]?(?:[0-9]+\\.?[0-9]*|\\.[0-9]+)(?:[eE][-+]?[0-9]+)?"
 
+/* Help without placeholders may end with `size [100]` or `loss {ns, hs} [hs]`. */
+#define BARE_DEFAULT "(?:\\} \\[| \\[(?=" NUM "\\]))(?<value>[^\\]]+)\\] *$"
+
 /* ---- default ---- */
 
 /* The value at the start of the text: a quoted string, a list, or everything before
@@ -43,7 +46,9 @@ read_preset(struct settings *owner, struct setting *setting, struct str text)
     struct str metavar = str_from(setting->metavar);
     if (find("\\(=(?<value>[^)]*)\\)", metavar, &match) /* boost, CLI11 */
         || find("^(?:U?INT|FLOAT|TEXT|ENUM|BOOLEAN)\\b.* \\[(?<value>[^\\]]*)\\]$",
-                metavar, &match)) {
+                metavar, &match)
+        || (setting->flag[1] != '-' && setting->default_value == NULL
+            && find(BARE_DEFAULT, text, &match))) {
         setting_set_default(owner, setting, match.groups[0]);
     }
 }
@@ -149,6 +154,8 @@ static enum setting_form find_form(const struct setting *setting, bool takes_val
 {
     bool value = takes_value || setting->metavar[0] != '\0'
                  || setting->type != SETTING_ANY
+                 || (setting->flag[1] != '-'
+                     && finds(BARE_DEFAULT, str_from(setting->description)))
                  || finds("^\\(.*\\); default: ", str_from(setting->description));
     if (!value) {
         return FORM_SWITCH;

@@ -23,6 +23,16 @@ enum {
 
 #define ALTERNATIVES_MAX 9
 
+/* By the words since the previous number, as in `time 3, valid (NDCG: 0.7), test (…)`.
+ */
+static bool is_labelled_validation(const char *name, struct str line)
+{
+    struct pattern_match words;
+    return str_contains(line, name)
+           && find("\\D+$", str_head(line, str_find(line, str_from(name))), &words)
+           && metric_role_of(words.whole) == METRIC_ROLE_VALIDATION;
+}
+
 /* `line` is where the program printed it. */
 static int score_name(const struct inference *init, const char *name, struct str line)
 {
@@ -38,6 +48,9 @@ static int score_name(const struct inference *init, const char *name, struct str
     if (guessed && (printed == METRIC_ROLE_VALIDATION || printed == METRIC_ROLE_TEST)
         && printed > role) {
         role = printed;
+    }
+    if (role == METRIC_ROLE_RESULT && is_labelled_validation(name, line)) {
+        role = METRIC_ROLE_VALIDATION;
     }
     (void)metric_is_max(str_from(name), &known);
     if (guessed || (known && role != METRIC_ROLE_AUXILIARY)) {
@@ -69,10 +82,14 @@ static bool repeats_setting(const struct inference *init, const json_t *metric)
 {
     const struct setting *setting = find_setting(init, json_text(metric, "key"));
     double value = 0;
-    return setting != NULL
-           && (never_changes(metric)
-               || (num_parse_f64(str_from(setting->default_value), &value) == ERR_OK
-                   && value == json_num(metric, "value")));
+    if (setting == NULL
+        || finds("^(?!(?i:true|false|none)$)[A-Za-z]",
+                 str_from(setting->default_value))) {
+        return false; /* as for `--loss softmax` */
+    }
+    return never_changes(metric)
+           || (num_parse_f64(str_from(setting->default_value), &value) == ERR_OK
+               && value == json_num(metric, "value"));
 }
 
 /* Whether the source has this name and value, as in `test_size=0.2`. Counters start at
@@ -264,6 +281,12 @@ static void use_metric(struct inference *init, struct reported found)
     if (found.score < SCORE_STATED
         && (found.score >= SCORE_SUMMARY || json_int(found.best, "fits") > 1)) {
         objective->sure = found.score >= SCORE_SUMMARY && found.rivals == 0;
+    }
+    if (init->input.metric == NULL && metric_role_of(name) == METRIC_ROLE_TEST) {
+        json_pushf(init->result->notes,
+                   "%s is a test metric, so tuning makes it optimistic. If there is a "
+                   "validation metric, name it with --minimize or --maximize.",
+                   name.ptr);
     }
     if (trend != NULL && !objective->goal_known) {
         objective->max = strcmp(trend, "rises") == 0;

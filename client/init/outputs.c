@@ -149,7 +149,7 @@ static const char *path_below(const char *path, const char *directory)
 {
     struct str base =
         str_from(directory + (text_has_head(directory, ".", '/') ? 2 : 0));
-    path += text_has_head(path, ".", '/') ? 2 : 0;
+    path += str_starts(str_from(path), STR_LIT("./")) ? 2 : 0;
     base.len -= str_ends(base, STR_LIT("/")) ? 1 : 0;
     bool is_below = base.len > 0 && str_starts(str_from(path), base)
                     && (path[base.len] == '/' || path[base.len] == '\0');
@@ -227,7 +227,10 @@ static void protect_shared_file(struct inference *init, const char *path)
     struct draft *draft = &init->draft;
     if (!is_private(init, path)) {
         init->shared_file = path;
-    } else if (fsx_exists(path)) {
+    } else if (fsx_exists(path)
+               && !facts_has(
+                   json_array_get(init->input.reports, 0), "reloaded",
+                   str_from(path + (text_has_head(path, ".", '/') ? 2 : 0)))) {
         vec_push(&draft->command_notes,
                  draft_keep(draft,
                             DRAFT_CHECK

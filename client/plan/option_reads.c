@@ -71,10 +71,11 @@ json_t *option_reads_saves(const char *home)
     return saves;
 }
 
-json_t *option_reads_imports(const char *home)
+json_t *option_reads_paths(const char *home, const char *kind)
 {
     AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);
-    AUTO_COMPILED struct pattern *event = find_compile("\nimported (?<path>.+)");
+    AUTO_FREE char *line = mem_printf("\n%s (?<path>.+)", kind);
+    AUTO_COMPILED struct pattern *event = find_compile(line);
     struct pattern_match match = { .end = 0 };
     json_t *paths = json_array();
     bool is_read = input_file_read(home, "events", &events);

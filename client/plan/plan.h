@@ -107,8 +107,9 @@ void option_reads_mark(const char *home, json_t *delivery);
 /* Maps the files that the program saved to {count, after}, where `after` is the last
  * line with a number that it had printed before the last save. Owned. */
 json_t *option_reads_saves(const char *home) MUST_USE;
-/* Lists the project's Python files that ran. Owned. */
-json_t *option_reads_imports(const char *home) MUST_USE;
+/* Lists the files of one kind of event: "imported" for the project's Python files that
+ * ran, or "reloaded" for those that were read only after being written. Owned. */
+json_t *option_reads_paths(const char *home, const char *kind) MUST_USE;
 
 /* ---- outside_writes.c: what a tried program changes outside its copy. */
 

@@ -498,7 +498,8 @@ enum err_code try_report(const struct try_source *run, json_t *report, struct er
     put_last_lines(&log, report);
     AUTO_JSON json_t *names = put_metrics(run->spec, found, lines, report);
     put_trends(look, id, json_object_get(report, "metrics"));
-    json_put(report, "imported", option_reads_imports(run->home));
+    json_put(report, "imported", option_reads_paths(run->home, "imported"));
+    json_put(report, "reloaded", option_reads_paths(run->home, "reloaded"));
     AUTO_JSON json_t *saves = option_reads_saves(run->home);
     curves_describe(run->spec, strbuf_str(&log), saves,
                     json_object_get(report, "metrics"));

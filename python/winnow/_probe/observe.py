@@ -11,10 +11,12 @@ import importlib
 import os
 import re
 import sys
-from typing import Any, Callable, Set, Tuple
+from typing import Any, Callable, Dict, Set, Tuple
 
 DIRECTORY = os.path.dirname(__file__)
 START = os.path.join(os.getcwd(), "")
+FILES_MAX = 100_000
+written_first: Dict[str, bool] = {}
 recorded: Set[str] = set()
 printed = ""  # the end of the output
 real_parse = argparse.ArgumentParser.parse_known_args
@@ -55,9 +57,18 @@ def remembering(write: Callable[[str], int]) -> Callable[[str], int]:
     return remember
 
 
+def record_access(path: Any, writes: bool) -> None:
+    """A program does not resume from a file that it reads only after replacing it."""
+    if isinstance(path, (str, os.PathLike)) and len(written_first) < FILES_MAX:
+        name = os.path.normpath(path)
+        if written_first.setdefault(name, writes) and not writes:
+            record(f"reloaded {name}")
+
+
 def record_save(path: Any) -> None:
     """The last line with a number places the save in the output, however fast the program is.
     Names that differ only in numbers, such as those of epochs, count as one file."""
+    record_access(path, writes=True)
     lines = [line.strip() for line in printed.splitlines() if re.search(r"\d", line)]
     if lines and isinstance(path, (str, os.PathLike)) and "__pycache__" not in str(path):
         record("saved " + re.sub(r"[\d\s]+", "#", str(path)) + " " + lines[-1])
@@ -72,6 +83,8 @@ def record_import(file: str) -> None:
 def audit(event: str, args: Tuple[Any, ...]) -> None:
     if event == "open" and args[2] & os.O_TRUNC:
         record_save(args[0])
+    elif event == "open":
+        record_access(args[0], writes=False)
     # It refuses a link without a system call that would show the attempt.
     elif event == "shutil.rmtree":
         path = os.path.abspath(os.fsdecode(args[0]))

@@ -73,6 +73,42 @@ print("val_loss:", {"relu": 10, "tanh": 20}[a.act] + (a.opt == "sgd") + 100 * le
     equal(sorted(trial["value"] for trial in lab.json("trials", "last")), [210, 211, 220, 221])
 
 
+def validation_is_preferred_and_resumed(lab):
+    for line in ("epoch:$e, time: 1.5(s), valid (NDCG@10: 0.${e}5), test (NDCG@10: 0.$e)",
+                 "Epoch: $e | Train Loss: 3.$e Vali Loss: 0.${e}5 Test Loss: 1.$e",
+                 "Epoch $e | loss 9.$e\\nValidation loss: 0.${e}5\\nTest loss: 3.$e"):
+        lab.write("f.sh", f': "$@"; for e in 1 2; do printf "{line}\\n"; done')
+        init(lab, RUN + "--force --new --trials 1 sh f.sh -c 0.1..1")
+        best = lab.json("best", "last")
+        init(lab, RUN + "sh f.sh -c 0.1..1")
+        equal((best["value"], best["run_id"]), (0.25, lab.json("best", "last")["run_id"]))
+
+
+def a_pruned_series_resumes(lab):
+    lab.write("s.yaml", "sweep: 1\nname: s\ncommand: echo epoch 1 loss={x}\nbudget: {trials: 1}\n"
+              "objective: {metric: loss}\nspace: {x: {float: [0, 1]}}\n"
+              "stop: {pruner: median, metric: 'loss [epoch]', goal: min}\n")
+    for _ in range(2):
+        lab.winnow("run", "s.yaml", "--http", "none")
+    equal(len(lab.json("ls")), 1)
+
+
+def only_a_model_that_is_read_first_stops_the_run(lab):
+    save, load = "open('m.pt', 'wb').close()\n", "open('m.pt', 'rb').close()\n"
+    lab.write("m.pt", "")
+    for steps, status in (save + load, 0), (load + save + load, 1):
+        lab.write("r.py", TRAIN % "/dev/null" + steps)
+        result = init(lab, RUN + "--force python3 r.py -b 1,2", status=status)
+        equal("may resume" in result.err, status == 1)
+
+
+def help_without_placeholders(lab):
+    lab.write("h.sh", '[ "$1" != --help ] || :; echo "Options:\n  -lr      learning rate [0.1]\n'
+              '  -loss    loss function {ns, hs} [hs]\n  -qnorm   quantize [false]"')
+    text = init(lab, "-o - sh h.sh -qnorm -lr 0.05..1 -loss ns,hs").out
+    assert "-qnorm -lr {lr} -loss {loss}" in text and "guess: 0.1" in text, text
+
+
 def constants_by_name(lab):
     lab.write("c.py", "LR = 0.1\nDROPOUT = 0.2\nprint('val_loss', LR + DROPOUT)")
     assert "winnow script LR={LR} python3 c.py\n" in init(lab, "-o - python3 c.py LR=0.1..1").out
@@ -132,4 +168,6 @@ def set_takes_ranges(lab):
 
 
 main(ranges_and_values, constants_by_name, a_grid_runs_once, only_seeds, more_trials_continue,
-     shell_scripts, variables_and_shell_lines, set_takes_ranges, lists_without_declared_choices)
+     shell_scripts, variables_and_shell_lines, set_takes_ranges, lists_without_declared_choices,
+     validation_is_preferred_and_resumed, a_pruned_series_resumes, help_without_placeholders,
+     only_a_model_that_is_read_first_stops_the_run)
