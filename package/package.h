@@ -20,7 +20,9 @@ bool entry_is_environment(const char *dir);
 bool entry_is_home(const char *dir);
 /* A home's database. Only SQLite may open it: closing it drops the process's locks. */
 bool entry_is_database(const char *path);
-/* Hidden files, caches, environments and homes, which are never a trial's results. */
+/* Also environments and homes. They never hold a trial's results. */
+bool entry_is_cache(const char *dir);
+/* Those, and hidden entries. */
 bool entry_is_incidental(const char *path, bool is_dir);
 
 /* A directory's entries at all depths, found without reading their status. */

@@ -177,8 +177,7 @@ enum err_code cpu_claim_take(const struct resources_found *found,
     }
     size_t free_cpus = out->len;
     cpu_claim_release(out);
-    return err_set(err, ERR_LOCKED,
-                   "other agents have pinned their trials to all but %zu CPUs",
+    return err_set(err, ERR_LOCKED, "only %zu CPUs are not reserved by other agents",
                    free_cpus);
 }
 

@@ -96,24 +96,41 @@ bool work_copy_is_plainly_unchanged(struct work_copy *copy)
            && work_copy_is_unchanged(copy);
 }
 
-/* Takes the relative path of a new or changed entry. A hidden file in a subdirectory
- * may be part of a model, as `.metadata` is in PyTorch's distributed checkpoints. */
+#define LIKELY_MODEL_BYTES ((off_t)1 << 20)
+
+/* Takes the path. Of hidden entries only models count, but a hidden file in a visible
+ * subdirectory may be part of one, as `.metadata` is in PyTorch's distributed
+ * checkpoints. */
+static void add_file(struct work_copy *copy, char *owned_path, off_t size)
+{
+    AUTO_FREE char *relative = owned_path;
+    const char *hidden = strstr(relative, "/.");
+    bool is_hidden =
+        relative[0] == '.' || (hidden != NULL && strchr(hidden + 1, '/') != NULL);
+    if (!is_hidden || size >= LIKELY_MODEL_BYTES
+        || file_role_of(relative, false) == ROLE_MODEL) {
+        vec_push(&copy->written, mem_take(&relative));
+    }
+}
+
+/* Takes the relative path of a new or changed entry. */
 static void add_written(struct work_copy *copy, char *owned_path)
 {
     AUTO_FREE char *relative = owned_path;
     AUTO_FREE char *path = full_path(copy, relative);
     struct stat status;
-    if (lstat(path, &status) != 0 || relative[0] == '.') {
+    if (lstat(path, &status) != 0) {
         return;
     }
     if (!S_ISDIR(status.st_mode)) {
-        vec_push(&copy->written, mem_take(&relative));
-    } else if (!entry_is_incidental(path, true)) {
+        add_file(copy, mem_take(&relative), status.st_size);
+    } else if (!entry_is_cache(path)) {
         AUTO_WALK struct walk walk = walk_open(path);
         while (walk_next(&walk)) {
             if (!S_ISDIR(walk.status.st_mode)) {
-                vec_push(&copy->written, fsx_path_join(relative, walk.relative));
-            } else if (entry_is_incidental(walk.path, true)) {
+                add_file(copy, fsx_path_join(relative, walk.relative),
+                         walk.status.st_size);
+            } else if (entry_is_cache(walk.path)) {
                 walk_prune(&walk);
             }
         }
@@ -144,7 +161,7 @@ static bool is_in_cache(const struct work_copy *copy, const struct copy_entry *e
     bool found = false;
     for (; entry->parent != NULL && !found; entry = entry->parent) {
         AUTO_FREE char *path = full_path(copy, entry->path);
-        found = entry->kind == COPY_DIRECTORY && entry_is_incidental(path, true);
+        found = entry->kind == COPY_DIRECTORY && entry_is_cache(path);
     }
     return found;
 }

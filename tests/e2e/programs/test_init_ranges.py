@@ -102,6 +102,15 @@ def only_a_model_that_is_read_first_stops_the_run(lab):
         equal("may resume" in result.err, status == 1)
 
 
+def models_in_hidden_directories_are_kept(lab):
+    lab.write(".old/readme", "")
+    lab.write("k.sh", "for d in .old .new a/.b .cache; do mkdir -p $d; touch $d/m.pt $d/x; done\n"
+              "echo val_loss=$2\n")
+    init(lab, RUN + "--trials 1 sh k.sh c 0.1..1")
+    equal(sorted(file["path"] for file in lab.json("artifacts", "last/best")),
+          [f"winnow-files/{name}/m.pt" for name in (".new", ".old", "a/.b")])
+
+
 def help_without_placeholders(lab):
     lab.write("h.sh", '[ "$1" != --help ] || :; echo "Options:\n  -lr      learning rate [0.1]\n'
               '  -loss    loss function {ns, hs} [hs]\n  -qnorm   quantize [false]"')
@@ -170,4 +179,4 @@ def set_takes_ranges(lab):
 main(ranges_and_values, constants_by_name, a_grid_runs_once, only_seeds, more_trials_continue,
      shell_scripts, variables_and_shell_lines, set_takes_ranges, lists_without_declared_choices,
      validation_is_preferred_and_resumed, a_pruned_series_resumes, help_without_placeholders,
-     only_a_model_that_is_read_first_stops_the_run)
+     only_a_model_that_is_read_first_stops_the_run, models_in_hidden_directories_are_kept)
