@@ -10,10 +10,11 @@
 static const char *const low_endings[] = {
     "loss", "error", "mse", "mae", "mape", NULL
 };
-static const char *const low_words[] = {
-    "err",   "nll", "ppl",  "perplexity", "wer", "cer",   "deviance", "cost",    "fid",
-    "brier", "ece", "crps", "aic",        "bic", "rmsle", "msle",     "bouldin", NULL
-};
+static const char *const low_words[] = { "err",     "nll",   "ppl",      "perplexity",
+                                         "wer",     "cer",   "deviance", "cost",
+                                         "fid",     "brier", "ece",      "crps",
+                                         "aic",     "bic",   "rmsle",    "msle",
+                                         "bouldin", "rse",   "rae",      NULL };
 static const char *const high_words[] = {
     "acc",    "accuracy", "auc",  "auroc",     "auprc",    "f1",     "precision",
     "recall", "r2",       "r^2",  "r-squared", "rsquared", "reward", "return",

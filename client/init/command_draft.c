@@ -401,6 +401,9 @@ static const char *write_searched(struct writer *w,
 
 static void write_required(struct writer *w, const struct setting *setting)
 {
+    if (w->init->is_hydra && w->init->input.is_tried) {
+        return; /* Hydra demands a `???` only when it is read, which the trial shows */
+    }
     /* argparse allows a default for a required option; it serves as an example. */
     if (setting_is_option(setting) && !setting->many && setting->default_value != NULL
         && !contains_any(str_from(setting->default_value), "{|}")) {
