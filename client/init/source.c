@@ -210,7 +210,8 @@ struct start source_start_other(struct str source)
                          "argparse|GetOptions|commander|yargs|CmdLine|Comonicon")) {
             return (struct start){ .kind = START_HELP };
         }
-        if (contains_any(code, "commandArgs|ARGV|ARGS|argv|arg[|getopt|$1|${1|$@|$*")) {
+        if (contains_any(code, "commandArgs|ARGV|ARGS|argv|arg[|getopt")
+            || finds("\\$\\{?[1-9@*]", code)) {
             start.kind = START_NO_HELP;
         }
     }
