@@ -247,6 +247,8 @@ static bool is_disposable(const char *real, char *buffer)
     }
     return strstr(real + common, "/.") != NULL || strstr(real, "/__pycache__/") != NULL
            || strstr(real, "/site-packages/") != NULL || strncmp(real, "/sys/", 5) == 0
+           || strstr(real, "/__KMP_")
+                  != NULL /* OpenMP removes those of dead processes */
            || below(real, "XDG_CACHE_HOME", buffer) != NULL
            || below(real, "WINNOW_COPY", buffer) != NULL
            || below(real, "WINNOW_TMP", buffer) != NULL
