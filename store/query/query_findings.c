@@ -346,11 +346,25 @@ put_within_noise(const struct inquiry *inquiry, size_t row, double luck, json_t 
     }
 }
 
-/* Over the next best trial with another point. */
+/* The place of a trial that is behind only because more of its runs failed; 0: none. */
+static size_t find_passed_over(const struct inquiry *inquiry)
+{
+    for (size_t i = 1; i < inquiry->best_len; i++) {
+        if (has_better_value(inquiry, inquiry->best[i])
+            && read_repeats(inquiry, inquiry->best[i]).failed
+                   > read_repeats(inquiry, inquiry->best[0]).failed) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+/* Over that trial, or else the next best one with another point. */
 static void put_lead(const struct inquiry *inquiry, json_t *result)
 {
     size_t best = sampled(inquiry, inquiry->best[0]);
-    for (size_t i = 1; i < inquiry->best_len; i++) {
+    size_t passed_over = find_passed_over(inquiry);
+    for (size_t i = passed_over > 0 ? passed_over : 1; i < inquiry->best_len; i++) {
         size_t row = inquiry->best[i];
         if (!trials_agree(&inquiry->trials, best, sampled(inquiry, row), SIZE_MAX)) {
             json_t *lead = json_object();
@@ -359,10 +373,9 @@ static void put_lead(const struct inquiry *inquiry, json_t *result)
             put_within_noise(inquiry, row, 0, lead);
             if (has_better_value(inquiry, row)) {
                 json_put_bool(lead, "by_repeats", true);
-                if (read_repeats(inquiry, row).failed
-                    > read_repeats(inquiry, inquiry->best[0]).failed) {
-                    json_put_bool(lead, "by_failures", true);
-                }
+            }
+            if (i == passed_over) {
+                json_put_bool(lead, "by_failures", true);
             }
             json_put(result, "lead", lead);
             return;

@@ -218,7 +218,7 @@ def the_file_previews_every_output(lab):
 def diverged_seeds(lab):
     lab.write("t.sh", 'if [ $1$2 = "$3" ]; then echo acc=nan; else echo acc=$1$2; fi\n')
     start = "sweep: 1\nobjective: {metric: acc, goal: max}\n"
-    for name, space in [("repeated", "{x: {int: [1, 2]}}\nrepeats: {seeds: [1, 2, 3]}"),
+    for name, space in [("repeated", "{x: {int: [0, 2]}}\nrepeats: {seeds: [1, 2, 3]}"),
                         ("listed", "{x: {int: [1, 2]}, seed: [1, 2, 3]}")]:
         file = lab.write("s.yaml", f"{start}name: {name}\ncommand: sh t.sh {{x}} {{seed}} 22 {{m}}"
                          f"\nmatrix: {{m: [a]}}\nspace: {space}\nsearch: {{sampler: grid}}\n")
