@@ -12,6 +12,7 @@
 #include "core/spec/guess.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
+#include "store/query/trial_repeats.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
  * guess), of the latest, and of all, evenly. */
@@ -21,8 +22,6 @@
 #define SAMPLE_EVEN   200u
 /* Repeats of further trials are pooled until they have so many degrees of freedom. */
 #define POOLED_FREEDOM 8u
-/* A spread below this share of the value is the rounding error of a mean. */
-#define ROUNDING_SHARE 1e-12
 /* Events have no index by sweep, so imported results are sought among so many after the
  * sweep's start. */
 #define IMPORT_EVENTS_MAX 50000
@@ -213,44 +212,9 @@ static void take_sample(struct inquiry *inquiry)
 
 /* ---- noise ---- */
 
-struct repeats {
-    struct run_summary runs; /* that finished */
-    uint32_t total, failed;  /* that ended; `failed` includes the diverged */
-    double low, high;        /* of the values of `runs` */
-};
-
 static struct repeats read_repeats(const struct inquiry *inquiry, size_t row)
 {
-    const struct repeat_rules mean = { .most = RUNS_MAX };
-    struct repeats repeats = { .total = 0 };
-    double values[RUNS_MAX] = { inquiry->columns->values[row] };
-    size_t len = 0;
-    struct stmt *run =
-        stmt_of(&inquiry->reader->db, SQL_RUNS_OF_TRIAL, inquiry->columns->runs[row]);
-    /* Repeats store only the sweep's own objective. */
-    while (inquiry->subject->members == NULL && stmt_next(run)) {
-        if (col_i64(run, 5) == 0) {
-            continue; /* its seed was removed */
-        }
-        bool finished = col_u32(run, 1) == TRIAL_FINISHED;
-        if (finished && isfinite(col_f64(run, 2)) && len < RUNS_MAX) {
-            values[len++] = col_f64(run, 2);
-        } else if (finished || col_u32(run, 1) == TRIAL_FAILED) {
-            repeats.failed++;
-        }
-    }
-    repeats.total = (uint32_t)len + repeats.failed;
-    repeats.runs = runs_summarize(&mean, values, len > 0 ? len : 1);
-    repeats.low = values[0];
-    repeats.high = values[0];
-    for (size_t i = 1; i < len; i++) {
-        repeats.low = fmin(repeats.low, values[i]);
-        repeats.high = fmax(repeats.high, values[i]);
-    }
-    if (repeats.runs.spread <= ROUNDING_SHARE * fabs(repeats.runs.value)) {
-        repeats.runs.spread = 0;
-    }
-    return repeats;
+    return trial_repeats_read(inquiry->subject, inquiry->columns, row);
 }
 
 static void push_erratic(const struct inquiry *inquiry, size_t row, json_t *list)

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_repeats.c – summarises the repeated runs of a stored trial. */
+#include "store/query/trial_repeats.h"
+
+#include <math.h>
+
+/* A spread below this share of the value is the rounding error of a mean. */
+#define ROUNDING_SHARE 1e-12
+
+struct repeats trial_repeats_read(const struct subject *subject,
+                                  const struct columns *columns,
+                                  size_t row)
+{
+    const struct repeat_rules mean = { .most = RUNS_MAX };
+    struct repeats repeats = { .total = 0 };
+    double values[RUNS_MAX] = { columns->values[row] };
+    size_t len = 0;
+    struct stmt *run =
+        stmt_of(&subject->reader->db, SQL_RUNS_OF_TRIAL, columns->runs[row]);
+    /* Repeats store only the sweep's own objective. */
+    while (subject->members == NULL && stmt_next(run)) {
+        if (col_i64(run, 5) == 0) {
+            continue; /* its seed was removed */
+        }
+        bool finished = col_u32(run, 1) == TRIAL_FINISHED;
+        if (finished && isfinite(col_f64(run, 2)) && len < RUNS_MAX) {
+            values[len++] = col_f64(run, 2);
+        } else if (finished || col_u32(run, 1) == TRIAL_FAILED) {
+            repeats.failed++;
+        }
+    }
+    repeats.total = (uint32_t)len + repeats.failed;
+    repeats.runs = runs_summarize(&mean, values, len > 0 ? len : 1);
+    repeats.low = values[0];
+    repeats.high = values[0];
+    for (size_t i = 1; i < len; i++) {
+        repeats.low = fmin(repeats.low, values[i]);
+        repeats.high = fmax(repeats.high, values[i]);
+    }
+    if (repeats.runs.spread <= ROUNDING_SHARE * fabs(repeats.runs.value)) {
+        repeats.runs.spread = 0;
+    }
+    return repeats;
+}
