@@ -106,8 +106,8 @@ struct pool {
     bool busy;              /* a call is out … */
     bool proven;            /* one of its agents came */
     bool refused;           /* the last failure was an error of `ask` */
+    bool is_used_up;        /* … or a step that got no trial */
     unsigned fails;         /* in a row */
-    bool is_used_up;        /* the last of them was a step that got no trial */
     struct mono not_before; /* asks for nothing until then */
     struct mono look_at;    /* the next look, while there are jobs … */
     int64_t look_ms;        /* … and the wait for the one after */

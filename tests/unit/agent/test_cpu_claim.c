@@ -84,7 +84,7 @@ static void test_agents_of_one_machine(void **state)
     cpu_claim_release(&one);
     struct resources_found more = offer("0-7", 5, RESOURCES_BY_OPTION);
     assert_code(cpu_claim_take(&more, &three, &err), ERR_LOCKED);
-    assert_non_null(strstr(err.msg, "all but 4 CPUs"));
+    assert_non_null(strstr(err.msg, "only 4 CPUs"));
     assert_int_equal(three.len, 0);
     assert_ok(cpu_claim_take(&half, &three, &err), &err); /* nothing stayed taken */
     cpu_claim_release(&two);
