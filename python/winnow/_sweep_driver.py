@@ -7,7 +7,6 @@ the driver dies.
 """
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import json
 import os
