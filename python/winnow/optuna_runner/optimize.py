@@ -21,7 +21,7 @@ from optuna.trial import TrialState
 
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
-from winnow.optuna_runner import codec, seeds, server, sweep_file, variables
+from winnow.optuna_runner import codec, seeds, server, sweep_file, timestamps, variables
 from winnow.optuna_runner.local import LocalTrials, Place, choose_place
 from winnow.optuna_runner.saved_state import SavedState
 from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify, quoted
@@ -80,6 +80,9 @@ class OptimizeCall:
         self._codec = codec.Codec(arguments["func"],
                                   driver.distributions.setdefault(study.study_name, {}))
         self._signature = variables.call_signature(study, arguments["func"])
+        self._stamps = timestamps.find({**variables.callers_variables(), **{
+            name: value for function in (*self._callbacks, arguments["func"])
+            for name, value in variables.variables(function).items()}})
         self._record: dict[str, Any] = {}
         self._deferred: list[Any] = []
         self._error: BaseException | None = None
@@ -111,8 +114,9 @@ class OptimizeCall:
 
     def _is_same_call(self, earlier: dict[str, Any]) -> bool:
         """A finished call is reused only with evidence that its results belong here."""
+        stamps = self._stamps.keys() & earlier.get("stamps", {})
         if (not earlier["done"] or self._driver.supervisor.crashed is not None
-                or variables.distance(earlier, self._signature) == 0):
+                or variables.distance(earlier, self._signature, stamps) == 0):
             return True
         return any(trial.system_attrs.get(ORIGIN, "").partition("/")[0] in earlier["sweeps"]
                    for trial in self._study.get_trials(deepcopy=False))
@@ -143,12 +147,24 @@ class OptimizeCall:
             notify(f"{quoted(changed)} changed since the interrupted run, which continues with "
                    "its own settings; use --new to apply the change")
 
+    def _link_earlier_files(self, earlier: dict[str, str]) -> set[str]:
+        """Returns the variables that name them."""
+        paths = {name: timestamps.new_paths(earlier[name], text)
+                 for name, text in self._stamps.items() if earlier.get(name, text) != text}
+        for old, new in sorted(pair for found in paths.values() for pair in found.items()):
+            timestamps.link_missing(old, new)
+            self._driver.warn_once("stamps", f"the interrupted run's files, such as '{old}', now "
+                                   f"also have the script's new names, such as '{new}'")
+        return {name for name, found in paths.items() if found}
+
     def _open_record(self) -> None:
         driver, calls = self._driver, self._run.record["calls"]
         index = variables.closest_call(self._signature, calls, driver.next_call)
         if index is not None and self._is_same_call(calls[index]):
             self._check_resumed(calls[index])
-            changed = variables.differences(calls[index]["inputs"], self._signature["inputs"])
+            renamed = self._link_earlier_files(calls[index].get("stamps", {}))
+            changed = [name for name in variables.differences(
+                calls[index]["inputs"], self._signature["inputs"]) if name not in renamed]
             if changed:
                 notify(f"the value of {quoted(changed)} has changed since the interrupted run, "
                        "whose trials are kept; if that affects their results, use --new")
@@ -167,6 +183,9 @@ class OptimizeCall:
             if calls[index]["n_trials"] is not None:
                 calls[index]["n_trials"] = int(calls[index]["n_trials"])
         self._record = calls[index]
+        if self._stamps:
+            self._record["stamps"] = self._stamps
+            self._run.save()
         driver.next_call = index + 1
 
     def _check_support(self) -> None:

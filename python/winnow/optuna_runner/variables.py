@@ -6,7 +6,7 @@ import itertools
 import os
 import sys
 import types
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
 from winnow._dependencies import VARIABLES_MAX, Dependencies
@@ -85,19 +85,24 @@ def call_site() -> list[str]:
             for frame in _user_frames()]
 
 
+def callers_variables() -> dict[str, Any]:
+    return {f"{depth} {name}": value for depth, frame in enumerate(_user_frames(), 1)
+            for name, value in frame.f_locals.items() if not name.startswith("__")}
+
+
 def call_signature(study: Any, objective: Any) -> Signature:
     """Identifies a call of optimize: where it is, what its objective uses (`inputs`), and the
     study's name and the callers' simple variables, such as those of loops (`context`)."""
     site = call_site()
     context = {} if study.study_name.startswith("no-name-") else {"study": study.study_name}
-    for depth, frame in enumerate(_user_frames(), 1):
-        context.update((f"{depth} {name}", value) for name, value in frame.f_locals.items()
-                       if type(value) in (str, int, bool) and not name.startswith("__"))
+    context.update((name, value) for name, value in callers_variables().items()
+                   if type(value) in (str, int, bool))
     return {"site": site, "inputs": digests(variables(objective)), "context": digests(context)}
 
 
-def distance(first: Signature, second: Signature) -> int:
-    return sum(len(differences(first[part], second[part])) for part in ("inputs", "context"))
+def distance(first: Signature, second: Signature, ignored: Container[str] = ()) -> int:
+    return sum(name not in ignored for part in ("inputs", "context")
+               for name in differences(first[part], second[part]))
 
 
 def closest_call(signature: Signature, calls: list[Signature], start: int) -> int | None:

@@ -184,10 +184,36 @@ def killed_driver_resumes(lab):
     equal(lab.lines("variables"), ["[0, 1, 2, 0, 1, 2]"])
 
 
+def files_named_after_the_time_are_found_again(lab):
+    write(lab, """
+        import datetime
+        stamp = datetime.datetime.now().strftime("%Y%m%d-%H%M%S.%f")
+        out = os.path.abspath(f"runs/{stamp}")
+        os.makedirs(out)
+        def objective(trial):
+            name = f"{model}{trial.number}"
+            if name in ("b1", "b2") and not os.path.exists(name):
+                os.mkdir(name)
+                os.kill(os.getpid(), 2)
+            for path in "ran", f"{out}/{name}", f"log_{stamp}.txt":
+                with open(path, "a") as file:
+                    print(name, file=file)
+            return trial.suggest_float("x", 0, 1)
+        for model in "ab":
+            optuna.create_study().optimize(objective, n_trials=3)
+        print(*sorted(os.listdir(out)), *open(f"log_{stamp}.txt").read().split())
+    """)
+    for _ in range(3):
+        result = lab.winnow(*command(slots=1), status=None)
+    names = ["a0", "a1", "a2", "b0", "b1", "b2"]
+    equal((result.out.split(), lab.lines("ran")), (names * 2, names))
+    assert "has changed" not in result.err, result
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(shared_state_is_found, same_as_optuna, crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
-         optuna_runner.pruning, optuna_runner.interrupt)
+         files_named_after_the_time_are_found_again, optuna_runner.pruning, optuna_runner.interrupt)
