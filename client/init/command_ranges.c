@@ -181,7 +181,12 @@ void command_ranges_sort(struct inference *init)
     size_t kept = 0;
     for (size_t i = 0; i < init->ranges.list.len; i++) {
         struct command_range range = init->ranges.list.ptr[i];
-        const struct setting unknown = setting_named(settings, str_from(range.name));
+        size_t position = range.index - init->program.len;
+        bool is_named_by_script = init->drops_options && range.name[0] == '\0'
+                                  && position < init->usage.words_len;
+        const struct setting unknown =
+            setting_named(settings, is_named_by_script ? init->usage.words[position]
+                                                       : str_from(range.name));
         const struct setting *setting =
             settings_resolve(settings, str_from(range.name));
         const struct setting *before =

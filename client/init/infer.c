@@ -16,6 +16,7 @@ static void init_fini(struct inference *init)
     draft_fini(&init->draft);
     strbuf_fini(&init->help);
     strbuf_fini(&init->source);
+    strbuf_fini(&init->wrapped);
     json_decref(init->facts);
     strbuf_fini(&init->mlproject);
     vec_fini(&init->given.list);
@@ -140,6 +141,13 @@ static enum err_code check_searched(struct inference *init, struct err *err)
             "it to read its hyperparameters from options, a config file or the "
             "WINNOW_PARAM_… environment variables",
             inference_command(init));
+    }
+    const char *list = json_string_value(json_array_get(init->result->whole_lists, 0));
+    if (list != NULL) {
+        return err_set(err, ERR_INVALID,
+                       "found nothing to search, since %s may be one value: to try "
+                       "each item, write 'choice(%s)'",
+                       list, list);
     }
     return err_set(err, ERR_INVALID, "found no hyperparameter of '%.50s'%s: %s",
                    inference_command(init), strbuf_cstr(&names),
@@ -530,6 +538,7 @@ static enum err_code infer_command(struct infer_input input,
                               .warn = warn != NULL ? warn : skip_warning,
                               .help = STRBUF_INIT(2 * HELP_BYTES_MAX),
                               .source = STRBUF_INIT(SOURCE_BYTES_MAX),
+                              .wrapped = STRBUF_INIT(SOURCE_BYTES_MAX),
                               .mlproject = STRBUF_INIT(YAML_BYTES_MAX) };
     infer_result_fini(result);
     result->metrics = json_object();

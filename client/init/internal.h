@@ -120,7 +120,8 @@ struct inference {
     struct command_ranges ranges;
     struct strbuf help;
     struct strbuf source;
-    json_t *facts; /* of a Python program; NULL for others */
+    struct strbuf wrapped; /* of the Python files that a shell script names */
+    json_t *facts;         /* of a Python program; NULL for others */
     struct strbuf mlproject;
     struct inferred_objective objective;
     struct draft draft;

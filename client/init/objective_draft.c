@@ -143,6 +143,22 @@ static void write_sources(struct inference *init)
     }
 }
 
+/* `if val_loss < best:` or `if is_best:`, whose block saves or copies something. */
+#define SAVES_IF_BETTER                                                                \
+    "(?m)^([ \\t]+)(?:el)?if (?=[^#\\n]*(?:[<>]|improve|(?:is|save)_best))[^#\\n]*"    \
+    "(?i:best|(?:min|max)_\\w*(?:loss|acc)|(?:loss|acc)_(?:min|max)).*\\n"             \
+    "(?:(?:\\1[ \\t].*|[ \\t\\r]*)\\n){0,20}?"                                         \
+    "\\1[ \\t][^#\\n]*(?:save\\w*|deepcopy|copyfile|dump)\\("
+
+static bool source_keeps_best(struct str source)
+{
+    return finds(SAVES_IF_BETTER, source)
+           || contains_any(source,
+                           "restore_best_weights=True|load_best_model_at_end=True|"
+                           "save_best_only=True|early_stopping_rounds=|"
+                           ".early_stopping(|load_state_dict(best");
+}
+
 /* A program that keeps its best epoch ends with worse ones by design, and the return of
  * one episode is mostly noise. */
 static const char *objective_read(const struct inference *init, const char *metric)
@@ -159,12 +175,8 @@ static const char *objective_read(const struct inference *init, const char *metr
     }
     /* A trial shows nothing if its last epoch was the best, or is restored in memory.
      */
-    return json_flag(seen, "keeps_best")
-                   || contains_any(strbuf_str(&init->source),
-                                   "restore_best_weights=True|load_best_model_at_end="
-                                   "True|save_best_only="
-                                   "True|early_stopping_rounds=|.early_stopping(|load_"
-                                   "state_dict(best")
+    return json_flag(seen, "keeps_best") || source_keeps_best(strbuf_str(&init->source))
+                   || source_keeps_best(strbuf_str(&init->wrapped))
                ? "best"
                : "last";
 }

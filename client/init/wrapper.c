@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* wrapper.c – reads the arguments that a shell script puts around "$@". */
+/* wrapper.c – reads the arguments that a shell script takes, and puts around "$@". */
 #include "client/init/internal.h"
 
 #include "base/sys/environ.h"
@@ -60,6 +60,40 @@ static void read_arguments(struct inference *init,
     }
 }
 
+/* Names them as the script does, in `lr=$2` or `--lr $2`. */
+static void name_positionals(struct inference *init, struct str script)
+{
+    struct usage *usage = &init->usage;
+    char *const *words = init->program.words + init->program.len;
+    for (size_t i = 0;
+         i < USAGE_WORDS_MAX && words[i] != NULL && !finds("^-|=", str_from(words[i]));
+         i++) {
+        struct pattern_match match;
+        AUTO_FREE char *use = mem_printf(
+            "(?m)^(?:(?:[^#\\n]*;)?[ \\t]*(?:export )?(?=\\w+=)|[^#\\n]*? --?)"
+            "(?<name>[A-Za-z][\\w-]+)[= ]\"?\\$\\{?%zu\\b",
+            i + 1);
+        AUTO_FREE char *number = mem_printf("arg%zu", i + 1);
+        struct str name =
+            find(use, script, &match) ? match.groups[0] : str_from(number);
+        usage->words[usage->words_len++] =
+            str_from(settings_keep(&init->settings, name));
+    }
+}
+
+static void read_python_files(struct inference *init, struct str script)
+{
+    struct pattern_match match = { .end = 0 };
+    while (find_from("(?m)^[^#\\n]*?(?<path>[\\w./-]+\\.py)\\b", script, match.end,
+                     &match)) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(SOURCE_BYTES_MAX);
+        if (fsx_read_text(settings_keep(&init->settings, match.groups[0]), &text, NULL)
+            == ERR_OK) {
+            strbuf_add_str(&init->wrapped, strbuf_str(&text));
+        }
+    }
+}
+
 void wrapper_read(struct inference *init)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SOURCE_BYTES_MAX);
@@ -70,8 +104,12 @@ void wrapper_read(struct inference *init)
         return;
     }
     struct str script = strbuf_str(&text);
+    read_python_files(init, script);
     init->drops_options =
         !finds("\\$\\{?[@*#]|\\b(shift|getopts|source)\\b|(?m)^\\. ", script);
+    if (init->drops_options && init->usage.words_len == 0) {
+        name_positionals(init, script);
+    }
     for (size_t from = 0; shell_line_next(&init->draft, &line, script, from);
          from = script.len - line.after.len) {
         char **words = line.parsed.ptr;

@@ -371,6 +371,10 @@ def objectives(lab):
              "eval/mean_returns", "goal: max", "{tensorboard: tb}"),
             ("log = {'loss': x}\nlog.update({'val_' + k: v})\n", "{metric: val_loss, goal: min,"),
             ("Stop(restore_best_weights=True)\nprint(f'val_loss={x}')\n", "read: best}"),
+            ("for e in r:\n  print(f'val_loss={x}')\n  if x < best:\n    best = x\n\n"
+             "    torch.save(m, p)\n", "read: best}"),
+            ("for e in r:\n  print(f'val_loss={x}')\n  if x < best:\n    best = x\n"
+             "  torch.save(m, p)\n", "read: last}"),
             ("joblib.dump(m, 'm.pkl')\nprint(f'val_loss={x}')\n", "keep_files: true"),
             ("print(self)\nself.r['test_auc'] = x\nprint(f'Test set AUC: {x}')\n",
              "{metric: Test set AUC,")):

@@ -118,6 +118,14 @@ def help_without_placeholders(lab):
     assert "-qnorm -lr {lr} -loss {loss}" in text and "guess: 0.1" in text, text
 
 
+def positionals_have_the_scripts_names(lab):
+    lab.write("p.sh", 'SEED="${3:-0}"\npython3 train.py --tag x$1 --lr $2 --seed $SEED\n')
+    assert "'choice(0.1,0.2)'" in init(lab, "sh p.sh a 0.1,0.2", status=2).err
+    init(lab, RUN + "sh p.sh a 0.1,0.2 1,2")
+    assert "p.sh a {lr} {seed}" in lab.read("sweep.yaml"), lab.read("sweep.yaml")
+    equal(sorted(run[2:] for run in received(lab)), list(itertools.product("12", ("0.1", "0.2"))))
+
+
 def constants_by_name(lab):
     lab.write("c.py", "LR = 0.1\nDROPOUT = 0.2\nprint('val_loss', LR + DROPOUT)")
     assert "winnow script LR={LR} python3 c.py\n" in init(lab, "-o - python3 c.py LR=0.1..1").out
@@ -179,4 +187,5 @@ def set_takes_ranges(lab):
 main(ranges_and_values, constants_by_name, a_grid_runs_once, only_seeds, more_trials_continue,
      shell_scripts, variables_and_shell_lines, set_takes_ranges, lists_without_declared_choices,
      validation_is_preferred_and_resumed, a_pruned_series_resumes, help_without_placeholders,
-     only_a_model_that_is_read_first_stops_the_run, models_in_hidden_directories_are_kept)
+     only_a_model_that_is_read_first_stops_the_run, models_in_hidden_directories_are_kept,
+     positionals_have_the_scripts_names)
