@@ -10,6 +10,7 @@
 #include "cli/io/output.h"
 #include "cli/pool/pool_options.h"
 #include "client/plan/plan.h"
+#include "coordinator/pool_program.h"
 
 static void announce_drain(const struct local_workers *workers)
 {

@@ -9,6 +9,7 @@
 #include "cli/tables/matrix_report.h"
 #include "cli/tables/table_text.h"
 #include "client/connection/where.h"
+#include "client/launch/launch.h"
 #include "client/reports/live_warnings.h"
 #include "core/spec/spec_facts.h"
 #include "core/work_files.h"
@@ -148,6 +149,9 @@ int local_run_result_without(const struct where *where,
         || look_ask(look, "show", "ref", sweep_id, &sweep, &err) != ERR_OK
         || json_get_str(sweep, "state", "", &state, &err) != ERR_OK) {
         return output_fail(&err);
+    }
+    if (json_flag(sweep, "interrupted")) {
+        wait_reasons_add(NULL, where, sweep);
     }
     if (json_object_get(sweep, "matrix") != NULL) {
         const struct final_report matrix = { look, where, .sweep = sweep };

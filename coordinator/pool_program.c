@@ -104,3 +104,10 @@ bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature)
         pool_describe(pool, NULL);
     return (description.features & feature) != 0;
 }
+
+bool pool_text_runs_steps(const char *text)
+{
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    return text != NULL && pool_spec_parse(text, "--pool", &spec, NULL) == ERR_OK
+           && pool_program_has(spec, POOL_RUNS_STEPS);
+}

@@ -23,5 +23,7 @@ void pool_description_fini(struct pool_description *description);
 #define AUTO_POOL_DESCRIPTION CLEANUP(pool_description_fini)
 
 bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature);
+/* Whether the pool with this text, which may be NULL, needs a surrounding job. */
+bool pool_text_runs_steps(const char *text);
 
 #endif

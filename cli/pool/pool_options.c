@@ -161,13 +161,6 @@ bool pool_text_shares_files(const char *text)
                && pool_program_has(spec, POOL_SHARES_FILES));
 }
 
-bool pool_text_runs_steps(const char *text)
-{
-    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
-    return text != NULL && pool_spec_parse(text, "--pool", &spec, NULL) == ERR_OK
-           && pool_program_has(spec, POOL_RUNS_STEPS);
-}
-
 enum err_code pool_text_check_allocation(const char *text, struct err *err)
 {
     if (!pool_text_runs_steps(text) || environ_nonempty("SLURM_JOB_ID") != NULL) {

@@ -32,9 +32,7 @@ enum err_code pool_text_change(const struct opts *opts,
 
 /* pool_spec_shares_files for a result of pool_text; true for NULL. */
 bool pool_text_shares_files(const char *text);
-/* As pool_spec_runs_steps; `text` may be NULL. */
-bool pool_text_runs_steps(const char *text);
-/* Fails if such a pool has no Slurm job to run in. */
+/* Fails if the pool runs steps, and has no Slurm job to run them in. */
 enum err_code pool_text_check_allocation(const char *text, struct err *err) MUST_USE;
 
 #endif

@@ -17,6 +17,7 @@
 #include "cli/snapshot.h"
 #include "client/local_cluster/local_cluster.h"
 #include "client/project/project.h"
+#include "coordinator/pool_program.h"
 #include "core/spec/pool_spec.h"
 #include "store/move_home.h"
 #include "store/shared_home.h"

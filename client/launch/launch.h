@@ -180,6 +180,7 @@ struct where;
  * at first. */
 struct wait_reasons {
     json_t *of_engine, *of_jobs; /* texts by sweep id; NULL: not asked yet */
+    json_t *runs_steps;          /* flags by the text of a pool */
     struct mono engine_until, jobs_until;
 };
 void wait_reasons_fini(struct wait_reasons *cache);

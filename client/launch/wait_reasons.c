@@ -6,6 +6,7 @@
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
 #include "client/connection/where.h"
+#include "coordinator/pool_program.h"
 
 /* How long responses are reused. */
 #define ENGINE_MS 1000
@@ -52,16 +53,37 @@ char *wait_reason_coordinator_job(const struct where *where)
 
 void wait_reasons_fini(struct wait_reasons *cache)
 {
+    json_cleanup(&cache->runs_steps);
     json_decref(cache->of_engine);
     json_decref(cache->of_jobs);
 }
 
 /* Between two jobs of a detached coordinator, nothing needs to be resumed. */
+/* `winnow resume` alone would fail, where the pool needs a surrounding job. */
+static void advise_allocation(json_t *known_pools, const char *home, json_t *sweep)
+{
+    AUTO_LAUNCH struct launch launch;
+    if (!launch_read_sweep(home, json_text(sweep, "id"), &launch)
+        || launch.first_pool == NULL) {
+        return;
+    }
+    if (json_object_get(known_pools, launch.first_pool) == NULL) {
+        json_put_bool(known_pools, launch.first_pool,
+                      pool_text_runs_steps(launch.first_pool));
+    }
+    if (json_flag(known_pools, launch.first_pool)) {
+        json_put_str(sweep, "next", "the same command in a Slurm job");
+    }
+}
+
 static void
 add_job_reason(struct wait_reasons *cache, const struct where *where, json_t *sweep)
 {
     AUTO_LAUNCH struct launch launch;
     if (!launch_read_for(where->home, sweep, &launch) || !launch.detached) {
+        cache->runs_steps =
+            cache->runs_steps != NULL ? cache->runs_steps : json_object();
+        advise_allocation(cache->runs_steps, where->home, sweep);
         return;
     }
     if (!mono_before(clock_mono(), cache->jobs_until)) {

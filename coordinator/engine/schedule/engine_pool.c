@@ -315,14 +315,17 @@ stop(struct engine *engine, const struct pool *pool, struct effects *effects)
         pool->is_used_up
             ? mem_strdup("no more trials fit this allocation; to continue, run the "
                          "same command in a new one")
-            : mem_printf("%u jobs in a row came to nothing: %s", pool->fails,
+            : mem_printf("%u jobs in a row failed: %s", pool->fails,
                          pool->last_words != NULL ? pool->last_words
                                                   : "no cause known");
     struct rec_pool stopped = {
         .pool = pool->key, .text = text, .stopped = true, .holder = pool->holder
     };
-    engine_warn(effects, pool->holder,
-                mem_printf("pool '%s' stopped: %s", pool->spec->name, cause));
+    /* A command reports the end of its allocation itself, after its last trial. */
+    if (!pool->is_used_up || pool->holder == 0) {
+        engine_warn(effects, pool->holder,
+                    mem_printf("pool '%s' stopped: %s", pool->spec->name, cause));
+    }
     emit_pool(engine, effects, &stopped, pool->sweep, cause);
 }
 

@@ -266,7 +266,7 @@ static void test_refusals_are_told(void **state)
     EXPECT(&rig, "s", OF_SWEEP, { EXPLAIN_JOBS, "invalid partition", NULL });
     refuse(&rig);
     EXPECT(&rig, "s", OF_SWEEP,
-           { EXPLAIN_JOBS, "3 jobs in a row came to nothing: invalid partition",
+           { EXPLAIN_JOBS, "3 jobs in a row failed: invalid partition",
              "winnow pool start slurm" });
     rig_fini(&rig);
 }
