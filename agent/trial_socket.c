@@ -151,7 +151,7 @@ log_usage(struct trial *trial, const struct request *r, struct strbuf *reply)
                == ERR_OK
         && num_parse_u64(r->field[HELPER_FIELD_STEP], &trial->delegated.peak_bytes)
                == ERR_OK;
-    strbuf_adds(reply, is_valid ? "ok" : "error: usage must be three whole numbers");
+    strbuf_adds(reply, is_valid ? "ok" : "error: usage must be three integers");
 }
 
 static void answer_log(struct trial *trial, struct request *r, struct strbuf *reply)
