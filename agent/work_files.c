@@ -254,7 +254,7 @@ bool work_files_need_checkpoint(const struct trial *trial)
 {
     const struct helper_news *end = &trial->end;
     if (!trial->sweep->keeps_checkpoints || trial->agent->observer != NULL
-        || run_of_number(trial->key.trial).run != 1) {
+        || (run_of_number(trial->key.trial).run != 1 && !trial->sweep->spec->once)) {
         return false;
     }
     bool stopped =

@@ -66,6 +66,7 @@ struct result_run {
     value_list values;
     bool counts; /* else it only groups others, or is filtered out */
     bool has_children;
+    bool has_failed; /* the trial's own run, whatever its repeats give */
     enum run_outcome outcome;
     double value;                /* of the objective */
     uint32_t number;             /* of a trial */

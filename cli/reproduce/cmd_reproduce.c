@@ -15,7 +15,6 @@
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
-#include "client/connection/sweep_list.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
@@ -92,12 +91,14 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         || look_ask(look, "show", "ref", ref, &repro->trial, err) != ERR_OK) {
         return err->code;
     }
-    const json_t *first = trial_first_run(repro->trial);
-    if (first != NULL && trial_seed_is_removed(repro->trial)) {
-        AUTO_JSON json_t *removed = repro->trial;
+    const json_t *first = json_object_get(repro->trial, "stand_in");
+    if (first != NULL) {
+        AUTO_JSON json_t *trial = repro->trial;
         repro->trial = NULL;
-        output_say("the first seed of %s was removed; using a current one",
-                   json_text(removed, "name"));
+        output_say("the first seed of %s %s; using repeat %lld",
+                   json_text(trial, "name"),
+                   json_flag(first, "first_failed") ? "failed" : "was removed",
+                   (long long)json_int(first, "repeat"));
         if (look_ask(look, "show", "ref", json_text(first, "run_id"), &repro->trial,
                      err)
             != ERR_OK) {

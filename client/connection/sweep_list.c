@@ -2,8 +2,6 @@
 /* sweep_list.c – lets commands treat a sweep and the cells of a matrix alike. */
 #include "client/connection/sweep_list.h"
 
-#include <math.h>
-
 #include "base/base.h"
 #include "base/json_reader.h"
 
@@ -16,45 +14,35 @@ json_t *sweep_list(struct look *look, const char *ref)
                                       : json_pack("[o]", json_object_with("id", ref));
 }
 
-bool trial_seed_is_removed(const json_t *trial)
-{
-    return json_flag(json_array_get(json_object_get(trial, "runs_list"), 0), "removed");
-}
-
-const json_t *trial_first_run(const json_t *trial)
-{
-    const json_t *runs = json_object_get(trial, "runs_list");
-    for (size_t i = 0; i < json_array_size(runs); i++) {
-        const json_t *run = json_array_get(runs, i);
-        double value = (double)NAN;
-        IGNORE_ERR(json_f64_value(json_object_get(run, "value"), &value),
-                   "it has none");
-        bool has_value =
-            strcmp(json_text(run, "state"), "finished") == 0 && !isnan(value);
-        if (!json_flag(run, "removed") && (i == 0 || has_value)) {
-            return run;
-        }
-    }
-    return NULL;
-}
-
-/* Repeats do not keep the files of `keep_files`, so only a new run gives those. */
-static void warn_of_removed_seeds(struct look *look, const json_t *items, warn_fn *warn)
+/* Only a cell without `space` finishes after a failed first run, and its repeats keep
+ * their files. Other repeats do not keep those of `keep_files`. */
+static void
+use_stand_ins(struct look *look, const json_t *items, bool is_best, warn_fn *warn)
 {
     bool has_warned = false;
     for (size_t i = 0; i < json_array_size(items); i++) {
         AUTO_JSON json_t *trial = NULL;
-        const char *id = json_text(json_array_get(items, i), "id");
-        if (look_ask(look, "show", "ref", id, &trial, NULL) != ERR_OK
-            || !trial_seed_is_removed(trial)) {
+        json_t *item = json_array_get(items, i);
+        IGNORE_ERR(look_ask(look, "show", "ref", json_text(item, "id"), &trial, NULL),
+                   "the next query fails too");
+        const json_t *stand_in = json_object_get(trial, "stand_in");
+        const char *run = json_str(stand_in, "run_id");
+        if (json_flag(stand_in, "first_failed")) {
+            warn("the first seed of %s failed; %s repeat %lld (%.8s)",
+                 json_text(trial, "name"),
+                 is_best ? "using" : "for a seed that finished, use",
+                 (long long)json_int(stand_in, "repeat"), run);
+            if (is_best) {
+                json_put_str(item, "id", run);
+            }
             continue;
         }
-        if (!has_warned) {
+        const json_t *own = json_array_get(json_object_get(trial, "runs_list"), 0);
+        if (json_flag(own, "removed") && !has_warned) {
             warn("a trial's own files, log and curves here are of a seed that was "
-                 "removed from the sweep file, or that diverged and ran again");
+                 "removed from the sweep file");
             has_warned = true;
         }
-        const char *run = json_str(trial_first_run(trial), "run_id");
         if (run != NULL) {
             warn("for a current seed of %s: `winnow logs %.8s`, `winnow metrics %.8s`, "
                  "or to make its files `winnow reproduce %.8s`",
@@ -73,7 +61,7 @@ enum err_code sweep_list_runs(
     AUTO_JSON json_t *cells = head != NULL ? sweep_list(look, head) : NULL;
     if (json_str(json_array_get(cells, 0), "name") == NULL) {
         *out = sweep_list(look, ref);
-        warn_of_removed_seeds(look, *out, warn);
+        use_stand_ins(look, *out, head != NULL, warn);
         return ERR_OK;
     }
     *out = json_array();
@@ -89,7 +77,7 @@ enum err_code sweep_list_runs(
             warn("%s", missing.msg);
         }
     }
-    warn_of_removed_seeds(look, *out, warn);
+    use_stand_ins(look, *out, true, warn);
     return json_array_size(*out) > 0
                ? ERR_OK
                : err_set(err, ERR_NOTFOUND, "no cell of '%s' has a best trial", head);

@@ -11,8 +11,9 @@
  * reference gives only itself, without `name`; if it is wrong, the next query fails. */
 json_t *sweep_list(struct look *look, const char *ref) MUST_USE;
 /* The same, but MATRIX/best gives the best trial of each cell. Cells without one are
- * reported to `warn` and left out; it is an error if none remains. Also warns of
- * trials whose own seed was removed. */
+ * reported to `warn` and left out; it is an error if none remains. A best trial whose
+ * first seed failed gives a finished repeat. Also warns of trials whose own seed was
+ * removed. */
 enum err_code sweep_list_runs(struct look *look,
                               const char *ref,
                               warn_fn *warn,
@@ -20,11 +21,5 @@ enum err_code sweep_list_runs(struct look *look,
                               struct err *err) MUST_USE;
 /* Appends the rows that were read from one item, with its name in `cell`. */
 void sweep_list_add_rows(const json_t *item, const json_t *own, json_t *rows);
-
-/* The item of `runs_list` that is the trial's first run: its own, or if that seed was
- * removed, the first repeat that counts and has a value. Borrowed; NULL: none. */
-const json_t *trial_first_run(const json_t *trial);
-/* Both take the result of the query `show`. */
-bool trial_seed_is_removed(const json_t *trial);
 
 #endif

@@ -6,11 +6,20 @@
 #include <time.h>
 
 #include "base/json_reader.h"
-#include "client/connection/sweep_list.h"
 #include "client/points/points.h"
 #include "core/spec/results.h"
 
 #define POLL_MS 300
+
+/* The item of `runs_list` that counts as the trial's first run. */
+static const json_t *trial_first_run(const json_t *trial)
+{
+    const json_t *runs = json_object_get(trial, "runs_list");
+    const json_t *own = json_array_get(runs, 0);
+    size_t repeat = (size_t)json_int(json_object_get(trial, "stand_in"), "repeat");
+    return json_flag(own, "removed") && repeat > 0 ? json_array_get(runs, repeat - 1)
+                                                   : own;
+}
 
 /* Summarises the finished runs. Returns whether a run is still queued or running. */
 static bool read_finalist(struct finalist *finalist)

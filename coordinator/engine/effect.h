@@ -100,6 +100,7 @@ struct fx_sweep_ended {
 struct fx_register {
     uint32_t sweep;
     uint32_t trial;
+    uint32_t run; /* the number of the trial's run that has the model */
 };
 
 struct fx_notify {

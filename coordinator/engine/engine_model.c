@@ -13,6 +13,7 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
 
@@ -66,8 +67,10 @@ void engine_register(struct engine *engine,
         sweep->registering = true;
         struct effect effect = { .kind = FX_REGISTER,
                                  .after_commit = true,
-                                 .as.registers = { .sweep = sweep->key,
-                                                   .trial = best->number } };
+                                 .as.registers = {
+                                     .sweep = sweep->key,
+                                     .trial = best->number,
+                                     .run = trial_model_run(best)->number } };
         vec_push(&effects->list, effect);
     }
 }

@@ -64,7 +64,7 @@ void model_registration_start(struct coordinator *c, const struct fx_register *f
     struct track_op *op = mem_alloc(sizeof *op);
     struct sweep_summary summary;
     engine_summary(c->engine, fx->sweep, &summary);
-    struct run_id run = run_id_of_trial(&summary.run_id, fx->trial);
+    struct run_id run = run_id_of_trial(&summary.run_id, fx->run);
     AUTO_FREE char *trial = mem_printf("%s/%u", summary.name, fx->trial);
     *registered = (struct registered){ .c = c, .asked = *fx };
     op->endpoint = EP_VERSION_BEST;

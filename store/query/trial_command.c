@@ -231,7 +231,8 @@ static enum err_code put_line(json_t *trial,
                                         : json_sprintf("%s/%s", directory, path));
         vec_push(&inputs, json_string_value(json_array_get(paths, i)));
     }
-    uint32_t repeat = (uint32_t)json_int(trial, "repeat");
+    const json_t *stand_in = json_object_get(trial, "stand_in");
+    uint32_t repeat = (uint32_t)json_int(stand_in != NULL ? stand_in : trial, "repeat");
     uint32_t number =
         run_number((uint32_t)json_int(trial, "number"), repeat > 0 ? repeat : 1);
     AUTO_FREE char *dir = mem_printf("trial-%.8s", json_text(trial, "run_id"));
@@ -260,8 +261,25 @@ static enum err_code put_line(json_t *trial,
     return ERR_OK;
 }
 
+/* Returns the run whose seed gives a valid result. */
+static uint64_t put_stand_in(struct store_reader *reader, json_t *trial, uint64_t run)
+{
+    struct stmt *row = stmt_of(&reader->db, SQL_TRIAL_STAND_IN, run);
+    if (stmt_next(row)) {
+        json_t *repeat = json_object();
+        json_put(trial, "stand_in", repeat);
+        run = col_u64(row, 0);
+        put_col_i64(repeat, "repeat", row, 1);
+        put_col_uuid(repeat, "run_id", row, 2);
+        json_put_bool(repeat, "first_failed", col_i64(row, 3) != 0);
+    }
+    stmt_end(row);
+    return run;
+}
+
 void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
 {
+    run = put_stand_in(reader, trial, run);
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     struct stmt *row = stmt_of(&reader->db, SQL_TRIAL_REVISION, run);
     if (!stmt_next(row)) {

@@ -55,7 +55,7 @@ enum err_code apply_run_created(const struct sweep *sweep,
     run->run_key = record->run_key;
     run->state = TRIAL_QUEUED;
     run->retried = created->by_user;
-    repeat_choose_seed(run, !created->enqueued && first_run_diverged(trial));
+    repeat_choose_seed(run, !created->enqueued && first_run_failed(trial));
     memcpy(run->x, trial->x, bytes);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&runs_of(trial)->more, run);

@@ -82,10 +82,21 @@ void sweep_find_moved_seeds(struct sweep *sweep)
     }
 }
 
-bool first_run_diverged(const struct trial *trial)
+bool first_run_failed(const struct trial *trial)
 {
     return trial->runs != NULL && isnan(trial->runs->first)
            && run_counts(trial, trial->sweep->spec);
+}
+
+const struct trial *trial_model_run(const struct trial *trial)
+{
+    for (uint32_t i = 1; i < trial_run_count(trial) && isnan(trial->runs->first); i++) {
+        const struct trial *run = trial_run_at(trial, i);
+        if (run->state == TRIAL_FINISHED && run_counts(run, trial->sweep->spec)) {
+            return run;
+        }
+    }
+    return trial;
 }
 
 uint32_t trial_failed_repeats(const struct trial *trial)

@@ -38,8 +38,12 @@ void repeat_choose_seed(struct trial *repeat, bool retries_first);
 /* Updates `has_moved_seeds` after an edit. */
 void sweep_find_moved_seeds(struct sweep *sweep);
 
+/* The run that has the trial's model: itself, or after a failed first run, the first
+ * finished repeat. */
+const struct trial *trial_model_run(const struct trial *trial);
+
 /* These leave out removed seeds. */
-bool first_run_diverged(const struct trial *trial);
+bool first_run_failed(const struct trial *trial);
 uint32_t trial_failed_repeats(const struct trial *trial);
 
 #endif

@@ -253,16 +253,6 @@ static void judge_exit(const struct engine *engine,
 {
     double value = 0;
     const char *missing = result_missing(attempt, &value);
-    const struct sweep_spec *spec = attempt->trial->sweep->spec;
-    /* A search has other points to try, but a single command has only its other seeds.
-     */
-    if (!isfinite(value) && spec->once && spec->repeats.most > 1
-        && attempt->trial->of == NULL) {
-        ended->has_value = true;
-        ended->value = (double)NAN;
-        ended->state = TRIAL_RUNNING;
-        return;
-    }
     if (missing != NULL) {
         strbuf_addf(cause,
                     isnan(value)   ? "'%s' is not a number"
@@ -465,6 +455,30 @@ static bool judge_log(struct rec_ended *ended)
     return final;
 }
 
+/* A search has other points to try, but a single command has only its other seeds. A
+ * diverged training may also crash. It is not taken for that if it has reported
+ * nothing, or has a checkpoint for `retry` to resume. */
+static void judge_first_seed(const struct attempt *attempt, struct rec_ended *ended)
+{
+    const struct trial *trial = attempt->trial;
+    const struct sweep_spec *spec = trial->sweep->spec;
+    if (!spec->once || spec->repeats.most <= 1 || trial->of != NULL
+        || ended->state != TRIAL_FAILED
+        || (ended->end != END_EXITED && ended->end != END_FAILED)
+        || ended->log_actions != 0) {
+        return;
+    }
+    double value = 0;
+    bool has_diverged = result_missing(attempt, &value) != NULL && !isfinite(value);
+    bool has_crashed = ended->end == END_FAILED && !ended->gpu_out_of_memory
+                       && attempt->seen.len > 0 && trial->joined == NULL;
+    if (has_diverged || has_crashed) {
+        ended->has_value = true;
+        ended->value = (double)NAN;
+        ended->state = TRIAL_RUNNING;
+    }
+}
+
 /* What rules of `on_log` demand beyond the trial. */
 static void obey_log(struct engine *engine,
                      const struct trial *trial,
@@ -511,6 +525,7 @@ static void end_attempt(struct engine *engine,
     ended.gpu_out_of_memory &= ended.end == END_FAILED || missing != NULL;
     judge_end(engine, attempt, &ended, &why);
     bool no_retry = judge_log(&ended);
+    judge_first_seed(attempt, &ended);
     ended.stop_undone = (attempt->stop == STOP_PRUNED || attempt->advice.stop)
                         && (ended.state == TRIAL_QUEUED || ended.state == TRIAL_FAILED);
     if (why.len == 0 && cause != NULL) {

@@ -93,7 +93,7 @@ static struct tale tell(const struct trial *trial)
 {
     double values[RUNS_MAX] = { first_value(trial) };
     struct tale tale = { .total = run_counts(trial, trial->sweep->spec),
-                         .failed = first_run_diverged(trial) };
+                         .failed = first_run_failed(trial) };
     size_t len = tale.total - tale.failed;
     for (uint32_t i = 1; i < trial_run_count(trial); i++) {
         const struct trial *run = trial_run_at(trial, i);
@@ -124,7 +124,7 @@ static size_t tell_results(const struct trial *trial, struct rec_result *list)
     for (size_t i = 1; i < results_len(gathers); i++) {
         const struct objective *of = results_at(gathers, i);
         double values[RUNS_MAX] = { first[i - 1] };
-        size_t len = run_counts(trial, sweep->spec) && !first_run_diverged(trial);
+        size_t len = run_counts(trial, sweep->spec) && !first_run_failed(trial);
         for (uint32_t k = 1; k < trial_run_count(trial); k++) {
             const struct trial *run = trial_run_at(trial, k);
             if (run->state == TRIAL_FINISHED && run_counts(run, sweep->spec)) {
@@ -263,10 +263,6 @@ static void conclude(struct engine *engine,
         if (tale->failed > 0) {
             strbuf_addf(&why, "%s%u of %u runs %s", why.len > 0 ? "; " : "",
                         tale->failed, tale->total, failed);
-        }
-        if (isnan(to->first)) {
-            strbuf_addf(&why, "%sits files and log are those of a run that diverged",
-                        why.len > 0 ? "; " : "");
         }
     }
     tag_removed_runs(engine, trial, trial->sweep->spec, effects);
@@ -476,7 +472,7 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
 
 static bool can_retry_first_run(const struct trial *trial)
 {
-    return first_run_diverged(trial) && trial_run_count(trial) < RUNS_MAX;
+    return first_run_failed(trial) && trial_run_count(trial) < RUNS_MAX;
 }
 
 bool trial_has_lost_runs(const struct trial *trial, unsigned states)

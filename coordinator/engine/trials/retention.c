@@ -13,6 +13,7 @@
 
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "core/output_names.h"
 
 /* ---- of one objective ---- */
@@ -278,11 +279,13 @@ void keep_decide(struct engine *engine,
     for (size_t i = 0; i < spec->artifacts_len && over; i++) {
         const struct artifact_rule rule = keep_rule_at(trial->sweep, i);
         const struct keeping keeping = { engine, &rule, effects };
+        bool is_ranked = rule.keep == KEEP_BEST
+                         && (trial->of == NULL || trial_model_run(trial->of) != trial);
         if (keeping.rule->keep == KEEP_LAST) {
             drop(&keeping, trial);
-        } else if (keeping.rule->keep == KEEP_BEST && spec->more_len > 0) {
+        } else if (is_ranked && spec->more_len > 0) {
             drop_beaten(&keeping, trial);
-        } else if (keeping.rule->keep == KEEP_BEST) {
+        } else if (is_ranked) {
             drop_loser(&keeping, trial);
         }
     }

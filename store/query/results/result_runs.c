@@ -21,7 +21,8 @@ enum {
     COL_NAME,
     COL_VALUE,
     COL_CHILDREN,
-    COL_COUNTS
+    COL_COUNTS,
+    COL_FAILED
 };
 
 struct loader {
@@ -165,6 +166,7 @@ static void add_run(struct loader *loader,
     run->key = col_u64(row, COL_RUN);
     run->number = col_u32(row, COL_NUMBER);
     run->has_children = col_i64(row, COL_CHILDREN) != 0;
+    run->has_failed = col_i64(row, COL_FAILED) != 0;
     run->value = col_f64(row, COL_VALUE);
     run->outcome =
         outcome_of_state(kind == RUN_CLIENT ? logged_state(col_i64(row, COL_STATUS))

@@ -162,11 +162,13 @@ static bool covers_children(enum run_outcome outcome)
            || outcome == OUTCOME_PRUNED;
 }
 
-/* A trial is repeated only after its first run has finished, whatever becomes of it. */
+/* A trial is repeated only after its first run has ended, whatever becomes of it. */
 static void judge_repeat(struct result_run *run, bool is_first, bool is_extra)
 {
     struct result_run *trial = run->parent;
-    trial->outcome = covers_children(trial->outcome) ? trial->outcome : OUTCOME_RESULT;
+    trial->outcome = covers_children(trial->outcome) ? trial->outcome
+                     : trial->has_failed             ? OUTCOME_FAILED
+                                                     : OUTCOME_RESULT;
     run->is_confirmed = trial->is_confirmed && !is_first;
     run->is_extra = is_extra;
     run->rank = trial->rank;

@@ -234,7 +234,7 @@ def diverged_seeds(lab):
     lab.winnow("run", file, "--http", "none", status=None)
     result = lab.json("table", "first")[0]["metrics"]["acc"]
     equal((result["mean"], result["runs"]), (22.5, 2))
-    assert "diverged: not a number" in lab.winnow("failures", "first").out
+    assert "is not a number" in lab.winnow("failures", "first").out
     assert "diverged" not in lab.winnow("failures", "repeated").out
     lab.write("t.sh", "echo acc=$1$2\n")
     lab.winnow("run", file, "--http", "none", status=None)
@@ -242,10 +242,39 @@ def diverged_seeds(lab):
     lab.winnow("run", file, "--http", "none")
     result = lab.json("table", "first")[0]["metrics"]["acc"]
     equal((result["mean"], result["runs"], lab.json("best", "first")[0]["value"]), (22, 3, 22))
-    assert "diverged" not in lab.winnow("failures", "first").out
+    assert "not a number" not in lab.winnow("failures", "first").out
+
+
+def a_finished_seed_stands_in(lab):
+    lab.write("t.sh", """echo $2 >model; echo $2 >$WINNOW_ARTIFACTS/a; echo $2 >$3/c; echo acc=$2
+case $1$2 in nan1) echo acc=nan;; crash1) echo exploded >&2; exit 1;; esac\n""")
+    lab.winnow("run", lab.write("s.yaml", """sweep: 1
+name: s
+command: sh t.sh {end} {seed} {checkpoint_dir}
+objective: {metric: acc, goal: max}
+matrix: {end: ["nan", crash, fine]}
+repeats: {seeds: [1, 2, 3]}
+project: {copy: true}
+artifacts: [{path: model, keep: best 1}]
+"""), "--http", "none", status=None)
+    lab.winnow("artifacts", "s/best", "--to", "out")
+    for cell, seed in [("nan", "2"), ("crash", "2"), ("fine", "1")]:
+        files = [path for path in Path(lab.path(f"out/s.{cell}")).rglob("*") if path.is_file()]
+        equal({path.name: path.read_text().strip() for path in files},
+              dict.fromkeys(["model", "a", "c"], seed))
+        equal(lab.winnow("logs", f"s.{cell}/best").out, f"acc={seed}\n")
+        assert f"t.sh {cell} {seed} " in lab.winnow("best", f"s.{cell}", "--command").out
+    equal([(run["state"], run.get("value")) for run in lab.json("show", "s.nan/0")["runs_list"]],
+          [("failed", None), ("finished", 2), ("finished", 3)])
+    for options in [], ["--read", "best"]:
+        equal([row["metrics"]["acc"]["mean"] for row in lab.json("table", "s", *options)],
+              [2.5, 2.5, 2])
+    assert "exploded" in lab.winnow("logs", "s.crash/0").out
+    assert "exploded" in lab.winnow("failures", "s").out
 
 
 main(lora, domainbed, corl, wanda, pytorch_cifar, gcn, td3, patchtst, lightgcn, ft_transformer,
-     figures, editing_the_section_runs_nothing, the_file_previews_every_output, diverged_seeds)
+     figures, editing_the_section_runs_nothing, the_file_previews_every_output, diverged_seeds,
+     a_finished_seed_stands_in)
 for directory in sys.argv[1:]:
     Path(directory, "tables.tex").write_text("\n\\bigskip\n\n".join(SAVED))
