@@ -10,6 +10,7 @@ import os
 import shutil
 import sys
 import threading
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -43,6 +44,7 @@ class Driver:
         if options.can_use_driver:
             self.supervisor.start()
         options.new = options.new and self.supervisor.crashed is None
+        self.started = int(time.time())
         self.fork_check = ForkCheck()
         self.run = Run(options.home, argv)
         self.events: list[dict[str, Any]] = []  # Calls of STORAGE_FUNCTIONS with their results.

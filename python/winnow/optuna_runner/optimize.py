@@ -23,7 +23,7 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, seeds, server, sweep_file, timestamps, variables
 from winnow.optuna_runner.local import LocalTrials, Place, choose_place
-from winnow.optuna_runner.saved_state import SavedState
+from winnow.optuna_runner.resumed_callbacks import ResumedCallbacks
 from winnow.optuna_runner.script import PACKAGE_DIR, Refused, TrialTraceback, notify, quoted
 from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, read_pickle, user_modules,
                                         write_file)
@@ -80,9 +80,10 @@ class OptimizeCall:
         self._codec = codec.Codec(arguments["func"],
                                   driver.distributions.setdefault(study.study_name, {}))
         self._signature = variables.call_signature(study, arguments["func"])
-        self._stamps = timestamps.find({**variables.callers_variables(), **{
+        self._stamps = timestamps.find(driver.started, {**variables.callers_variables(), **{
             name: value for function in (*self._callbacks, arguments["func"])
             for name, value in variables.variables(function).items()}})
+        self._is_stamped_apart = False  # The next call had another time before the interruption.
         self._record: dict[str, Any] = {}
         self._deferred: list[Any] = []
         self._error: BaseException | None = None
@@ -162,7 +163,10 @@ class OptimizeCall:
         index = variables.closest_call(self._signature, calls, driver.next_call)
         if index is not None and self._is_same_call(calls[index]):
             self._check_resumed(calls[index])
-            renamed = self._link_earlier_files(calls[index].get("stamps", {}))
+            stamps = calls[index].get("stamps", {})
+            renamed = self._link_earlier_files(stamps)
+            self._is_stamped_apart = bool(renamed) and any(
+                call.get("stamps", stamps) != stamps for call in calls[index + 1:index + 2])
             changed = [name for name in variables.differences(
                 calls[index]["inputs"], self._signature["inputs"]) if name not in renamed]
             if changed:
@@ -247,6 +251,8 @@ class OptimizeCall:
                 restore_generators()
         self._record["done"] = True
         self._run.save()
+        if self._is_stamped_apart:
+            timestamps.wait_for_change(self._driver.started, self._stamps.values())
         self._add_to_replay(self._error)
         if self._error is not None:
             raise self._error
@@ -358,14 +364,11 @@ class OptimizeCall:
     def _accept_stored(self, files: SweepDirectory, writer: StudyWriter) -> set[int]:
         """Returns the indexes of the trials from before an interruption."""
         callbacks, seen = self._callbacks, set[int]()
-        self._state = SavedState(
+        self._state = ResumedCallbacks(
             self._arguments["func"] if self._place is Place.DRIVER else None, callbacks, files,
             isinstance(self._study._storage, optuna.storages.InMemoryStorage))
-        self._callbacks = [one for one in callbacks if one not in self._state.dependent]
-        for entry in files.results():
-            if not seen and (lost := self._state.restore()):
-                notify("trials from before the interruption are in the study, but their changes "
-                       f"to {quoted(lost)} are lost")
+        for entry, called in self._state.earlier_trials(self._driver.open_files):
+            self._callbacks = called
             seen.add(entry["index"])
             self._started = time.monotonic() - entry["elapsed"]
             self._accept(entry, writer, files)
@@ -390,7 +393,7 @@ class OptimizeCall:
                 for entry in local.in_driver(listener, sweep, seen, self._started):
                     seen.add(entry["index"])
                     self._accept(entry, writer, files)
-                    self._state.save()
+                    self._state.save(entry["index"])
                     self._stop_if_over(sweep, files)
             self._follow(sweep, files, writer, seen)
         return sweep
@@ -454,7 +457,7 @@ class OptimizeCall:
             if entry is not None:
                 files.add_result(entry)
                 self._accept(entry, writer, files)
-                self._state.save()
+                self._state.save(trial.number)
             self._stop_if_over(sweep, files)
             files.finish_callbacks(trial.number)
 

@@ -8,8 +8,9 @@ import pickle
 from typing import Any
 
 from winnow._inspection import guarded
+from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.sharing import changed_variables, root_of
-from winnow.optuna_runner.state import SweepDirectory, read_pickle
+from winnow.optuna_runner.state import read_pickle
 from winnow.optuna_runner.variables import dependencies
 
 BYTES_MAX = 64 << 20
@@ -53,18 +54,18 @@ class _Variable:
         return True
 
 
+def dependent_callbacks(objective: Any, callbacks: list[Any]) -> list[Any]:
+    """Called again for earlier trials, these would not find what the objective left for them.
+    `objective` is None if it runs elsewhere."""
+    changed = [] if objective is None else changed_variables(objective)
+    return [one for one in callbacks if (set(changed) - {"self"}) & {
+        *dependencies(one).words, *map(root_of, dependencies(one).values)}
+        or (changed and hasattr(one, "__self__"))]
+
+
 class SavedState:
-    def __init__(self, objective: Any, callbacks: list[Any], files: SweepDirectory,
-                 is_rebuilt: bool) -> None:
-        """`objective` is None if it runs elsewhere. `is_rebuilt`: resuming adds the trials to the
-        study again, so most callbacks regain their state by being called."""
-        self._path = files.path("variables")
-        changed = [] if objective is None else changed_variables(objective)
-        # Called again for earlier trials, these would not find what the objective left for them.
-        self.dependent = [one for one in callbacks if (set(changed) - {"self"}) & {
-            *dependencies(one).words, *map(root_of, dependencies(one).values)}
-            or (changed and hasattr(one, "__self__"))]
-        functions = [objective, *(self.dependent if is_rebuilt else callbacks)]
+    def __init__(self, functions: list[Any], path: str) -> None:
+        self._path = path
         self._variables = [_Variable(function, name) for function in functions
                            if function is not None for name in changed_variables(function)]
 
@@ -74,10 +75,12 @@ class SavedState:
                 pickle.dump([variable.dump() for variable in self._variables], file)
             os.replace(file.name, self._path)
 
-    def restore(self) -> list[str]:
-        """Returns the names of those that are lost."""
+    def restore(self) -> None:
         saved = guarded(read_pickle, self._path, default=[])
         if len(saved) != len(self._variables):
             saved = [b""] * len(self._variables)
-        return [variable.name for variable, data in zip(self._variables, saved)
+        lost = [variable.name for variable, data in zip(self._variables, saved)
                 if not guarded(variable.load, data, default=False)]
+        if lost:
+            notify("trials from before the interruption are in the study, but their changes "
+                   f"to {quoted(lost)} are lost")

@@ -13,6 +13,7 @@ import functools
 import io
 import os
 import shutil
+import tempfile
 import types
 import weakref
 from collections.abc import Iterator
@@ -55,6 +56,7 @@ class OpenFiles:
     def __init__(self) -> None:
         self._files: weakref.WeakSet[Any] = weakref.WeakSet()
         self.directories: set[str] = set()  # Made by the driver.
+        self.truncated: set[str] = set()
 
     def install(self) -> None:
         _replace(builtins, "open", self._open)
@@ -69,6 +71,8 @@ class OpenFiles:
         opened = original(file, mode, *args, **kwargs)
         if mode.strip("rbt") and not isinstance(file, int):
             self._files.add(opened)
+            if "w" in mode:
+                self.truncated.add(_real_path(file))
         return opened
 
     def flush(self) -> list[Any]:
@@ -267,6 +271,21 @@ class ProtectedFiles(OpenFiles):
                 os.close(descriptor)
             elif path is not None:
                 self._unshared.append((path, os.dup(file.fileno()), _version(file.fileno())))
+
+    @contextlib.contextmanager
+    def repeating(self, directory: str, script: OpenFiles) -> Iterator[None]:
+        """For code that the driver runs again. Only the files that the script has started over
+        need its writes."""
+        copies, truncated = self._copies, script.truncated
+        self._created |= truncated - copies.keys()
+        self._copies, script.truncated = {}, set()
+        with tempfile.TemporaryDirectory(dir=directory) as private:
+            self.protect(private, is_driver_host=True)
+            try:
+                yield
+            finally:
+                self.release()
+                self._copies, script.truncated = copies, truncated
 
     def lost_writes(self) -> list[str]:
         """The files of which the objective changed only the private copy."""

@@ -250,6 +250,16 @@ class SweepDirectory:
         finally:
             self.unmark("driver")
 
+    def note_handled(self, index: int) -> None:
+        self._set_number("handled", index)
+
+    def unhandled_result(self) -> int | None:
+        """The index of the last result, if its callbacks may not have returned."""
+        last = None
+        for entry in self.results():
+            last = entry["index"]
+        return None if last == self._number("handled") else last
+
     def request_callbacks(self, index: int) -> None:
         if self.has("driver"):
             self._set_number("unhandled", index)

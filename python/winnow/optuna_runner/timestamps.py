@@ -9,40 +9,50 @@ import os
 import re
 import shutil
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
-STARTED = int(time.time())
 DIGITS_MIN = 6
 TEXT_MAX = 4096
 DEPTH_MAX = 3
+CLOCK_TICK_S = 0.02  # time.strftime reads a coarser clock.
 _FORMATS = ("%H%M", "%y%m%d", "%d%m%Y", "%m%d%Y")
 
 
-def _recent_times() -> set[str]:
+def _recent_times(started: int) -> set[str]:
     """The digits of the times since the script started."""
-    seconds = [*range(STARTED, int(time.time()), 60), int(time.time())]
+    seconds = [*range(started, int(time.time()), 60), int(time.time())]
     return {str(second // 100) for second in seconds} | {
         time.strftime(form, zone(second)) for second in seconds for form in _FORMATS
         for zone in (time.localtime, time.gmtime)}
 
 
-def _texts(name: str, value: Any) -> dict[str, str]:
+def _texts(started: int, name: str, value: Any) -> dict[str, str]:
     members = vars(value) if type(value) is argparse.Namespace else value
     named = {name: value}
     if type(members) is dict and len(members) < TEXT_MAX:
         named = {f"{name}.{key}": item for key, item in members.items() if type(key) is str}
     return {key: str(item) for key, item in named.items()
             if issubclass(type(item), (str, os.PathLike))
-            or (type(item) is int and STARTED <= item <= time.time())}
+            or (type(item) is int and started <= item <= time.time())}
 
 
-def find(values: Mapping[str, Any]) -> dict[str, str]:
+def find(started: int, values: Mapping[str, Any]) -> dict[str, str]:
     """The variables, and the settings in them, whose text has the current time."""
-    times = _recent_times()
-    return {key: text for name, value in values.items() for key, text in _texts(name, value).items()
+    times = _recent_times(started)
+    return {key: text for name, value in values.items()
+            for key, text in _texts(started, name, value).items()
             if len(digits := re.sub(r"\D", "", text[:TEXT_MAX])) >= DIGITS_MIN
             and len(text) < TEXT_MAX and any(one in digits for one in times)}
+
+
+def wait_for_change(started: int, texts: Iterable[str]) -> None:
+    """A finished call returns at once, and the next study must not get the same directory."""
+    now = int(time.time())
+    ends_in_minutes = tuple(time.strftime("%d%H%M", time.localtime(second))
+                            for second in (*range(started, now, 60), now))
+    unit = 60 if any(re.sub(r"\D", "", text).endswith(ends_in_minutes) for text in texts) else 1
+    time.sleep(unit - time.time() % unit + CLOCK_TICK_S)
 
 
 def new_paths(old: str, new: str) -> dict[str, str]:

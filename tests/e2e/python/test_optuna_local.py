@@ -203,11 +203,40 @@ def files_named_after_the_time_are_found_again(lab):
             optuna.create_study().optimize(objective, n_trials=3)
         print(*sorted(os.listdir(out)), *open(f"log_{stamp}.txt").read().split())
     """)
-    for _ in range(3):
-        result = lab.winnow(*command(slots=1), status=None)
+    while (result := lab.winnow(*command(slots=1), status=None)).status == 130:
+        assert "to resume" in result.err, result
     names = ["a0", "a1", "a2", "b0", "b1", "b2"]
     equal((result.out.split(), lab.lines("ran")), (names * 2, names))
     assert "has changed" not in result.err, result
+
+
+def repeated_callbacks_leave_files_alone(lab):
+    write(lab, """
+        import pathlib, shutil
+        best = 9
+        def objective(trial):
+            value = [3, 1, 4, 2][trial.number]
+            for name in "last", f"model{trial.number}":
+                pathlib.Path(name).write_text(str(value))
+            if trial.number == 2:
+                os.kill(os.getpid(), 2)
+                time.sleep(0.5)
+            return value
+        def keep(study, trial):
+            global best
+            note("log", trial.number)
+            note("appended", trial.number)
+            if trial.value < best:
+                shutil.copy("last", "copied")
+                os.replace(f"model{trial.number}", "moved")
+                best = trial.value
+        open("log", "w").close()
+        optuna.create_study().optimize(objective, n_trials=4, callbacks=[keep])
+    """)
+    lab.winnow(*command(slots=1), status=130)
+    lab.winnow(*command(slots=1))
+    equal([lab.read("copied"), lab.read("moved")], ["1", "1"])
+    equal([lab.lines("log"), lab.lines("appended")], [list("0123")] * 2)
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -216,4 +245,5 @@ else:
     main(shared_state_is_found, same_as_optuna, crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
-         files_named_after_the_time_are_found_again, optuna_runner.pruning, optuna_runner.interrupt)
+         files_named_after_the_time_are_found_again, repeated_callbacks_leave_files_alone,
+         optuna_runner.pruning, optuna_runner.interrupt)
