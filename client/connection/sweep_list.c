@@ -14,6 +14,18 @@ json_t *sweep_list(struct look *look, const char *ref)
                                       : json_pack("[o]", json_object_with("id", ref));
 }
 
+/* A sweep's files and logs are those of its trials' own runs. */
+static void warn_of_failed_seed(struct look *look, const json_t *sweep, warn_fn *warn)
+{
+    AUTO_JSON json_t *trial = NULL;
+    AUTO_FREE char *ref = mem_printf("%s/0", json_text(sweep, "id"));
+    if (look_ask(look, "show", "ref", ref, &trial, NULL) == ERR_OK
+        && json_flag(json_object_get(trial, "stand_in"), "first_failed")) {
+        warn("the first run of %s failed; for one that finished, use %s/best",
+             json_text(sweep, "name"), json_text(sweep, "name"));
+    }
+}
+
 /* Only a cell without `space` finishes after a failed first run, and its repeats keep
  * their files. Other repeats do not keep those of `keep_files`. */
 static void
@@ -25,12 +37,15 @@ use_stand_ins(struct look *look, const json_t *items, bool is_best, warn_fn *war
         json_t *item = json_array_get(items, i);
         IGNORE_ERR(look_ask(look, "show", "ref", json_text(item, "id"), &trial, NULL),
                    "the next query fails too");
+        if (json_object_get(trial, "trials") != NULL) {
+            warn_of_failed_seed(look, trial, warn);
+        }
         const json_t *stand_in = json_object_get(trial, "stand_in");
         const char *run = json_str(stand_in, "run_id");
         if (json_flag(stand_in, "first_failed")) {
-            warn("the first seed of %s failed; %s repeat %lld (%.8s)",
+            warn("the first run of %s failed; %s repeat %lld (%.8s)",
                  json_text(trial, "name"),
-                 is_best ? "using" : "for a seed that finished, use",
+                 is_best ? "using" : "for one that finished, use",
                  (long long)json_int(stand_in, "repeat"), run);
             if (is_best) {
                 json_put_str(item, "id", run);

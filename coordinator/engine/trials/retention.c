@@ -267,6 +267,17 @@ struct artifact_rule keep_rule_at(const struct sweep *sweep, size_t i)
     return rule;
 }
 
+/* `model` must not take away the files that each seed of a single command keeps. */
+static bool repeat_keeps_files(const struct trial *run,
+                               const struct artifact_rule *rule)
+{
+    const struct sweep *sweep = run->sweep;
+    return run->of != NULL
+           && (trial_model_run(run->of) == run
+               || (rule->implied && sweep->spec->once
+                   && keeps_work_files(sweep_newest(sweep))));
+}
+
 void keep_decide(struct engine *engine,
                  const struct trial *trial,
                  struct effects *effects)
@@ -279,8 +290,7 @@ void keep_decide(struct engine *engine,
     for (size_t i = 0; i < spec->artifacts_len && over; i++) {
         const struct artifact_rule rule = keep_rule_at(trial->sweep, i);
         const struct keeping keeping = { engine, &rule, effects };
-        bool is_ranked = rule.keep == KEEP_BEST
-                         && (trial->of == NULL || trial_model_run(trial->of) != trial);
+        bool is_ranked = rule.keep == KEEP_BEST && !repeat_keeps_files(trial, &rule);
         if (keeping.rule->keep == KEEP_LAST) {
             drop(&keeping, trial);
         } else if (is_ranked && spec->more_len > 0) {

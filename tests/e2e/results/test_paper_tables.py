@@ -266,6 +266,7 @@ artifacts: [{path: model, keep: best 1}]
         assert f"t.sh {cell} {seed} " in lab.winnow("best", f"s.{cell}", "--command").out
     equal([(run["state"], run.get("value")) for run in lab.json("show", "s.nan/0")["runs_list"]],
           [("failed", None), ("finished", 2), ("finished", 3)])
+    equal(lab.winnow("artifacts", "s").err.count("first run of"), 2)
     for options in [], ["--read", "best"]:
         equal([row["metrics"]["acc"]["mean"] for row in lab.json("table", "s", *options)],
               [2.5, 2.5, 2])
