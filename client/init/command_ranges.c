@@ -182,8 +182,7 @@ void command_ranges_sort(struct inference *init)
     for (size_t i = 0; i < init->ranges.list.len; i++) {
         struct command_range range = init->ranges.list.ptr[i];
         size_t position = range.index - init->program.len;
-        bool is_named_by_script = init->drops_options && range.name[0] == '\0'
-                                  && position < init->usage.words_len;
+        bool is_named_by_script = position < init->script_positionals;
         const struct setting unknown =
             setting_named(settings, is_named_by_script ? init->usage.words[position]
                                                        : str_from(range.name));

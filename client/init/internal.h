@@ -119,6 +119,7 @@ struct inference {
     struct given given;
     struct command_ranges ranges;
     struct strbuf help;
+    size_t script_positionals; /* the arguments in `usage` that a shell script names */
     struct strbuf source;
     struct strbuf wrapped; /* of the Python files that a shell script names */
     json_t *facts;         /* of a Python program; NULL for others */

@@ -143,10 +143,13 @@ static void write_sources(struct inference *init)
     }
 }
 
-/* `if val_loss < best:` or `if is_best:`, whose block saves or copies something. */
+/* A condition such as `loss < best`, `is_best` or `best is None`, whose block saves or
+ * copies something. */
 #define SAVES_IF_BETTER                                                                \
-    "(?m)^([ \\t]+)(?:el)?if (?=[^#\\n]*(?:[<>]|improve|(?:is|save)_best))[^#\\n]*"    \
-    "(?i:best|(?:min|max)_\\w*(?:loss|acc)|(?:loss|acc)_(?:min|max)).*\\n"             \
+    "(?m)^([ \\t]+)(?:el)?if "                                                         \
+    "(?=[^#\\n]*(?:[<>]|==|is None|improve|(?:is|save)_best))[^#\\n]*"                 \
+    "(?i:best|(?:min|max)_\\w*(?:loss|acc)|(?:loss|acc)\\w*[_ "                        \
+    "<=>]+(?:min|max)\\b).*\\n"                                                        \
     "(?:(?:\\1[ \\t].*|[ \\t\\r]*)\\n){0,20}?"                                         \
     "\\1[ \\t][^#\\n]*(?:save\\w*|deepcopy|copyfile|dump)\\("
 

@@ -80,6 +80,9 @@ void seed_draft(struct inference *init)
         &init->draft, "repeats", draft_keep(&init->draft, "{seeds: [%s]}", seeds),
         seed->range != NULL ? "a trial's result is the mean of these runs"
                             : "the seed of all trials; `winnow confirm` tries others");
+    if (seed->range != NULL && init->drops_options) {
+        observed_delivery(init, seed, "seed");
+    }
     if (seed->range != NULL) {
         json_pushf(init->result->notes, "Each trial is repeated with the seeds %s.",
                    seeds);

@@ -60,7 +60,29 @@ static void read_arguments(struct inference *init,
     }
 }
 
-/* Names them as the script does, in `lr=$2` or `--lr $2`. */
+#define NAMES_OR_SHIFTS                                                                \
+    "(?m)(?:^|\\s)#.*|(?:(?:^|;)[ \\t]*(?:export )?(?=\\w+=)| --?)"                    \
+    "(?<name>[A-Za-z][\\w-]+)[= "                                                      \
+    "]\"?\\$\\{?(?<number>[1-9])\\b|(?<shift>\\bshift\\b(?: \\d)?)"
+
+/* As in `lr=$2` or `--lr $2`; empty if the script gives it none. */
+static struct str positional_name(struct str script, size_t number)
+{
+    struct pattern_match match = { .end = 0 };
+    size_t shifted = 0;
+    while (find_from(NAMES_OR_SHIFTS, script, match.end, &match)) {
+        struct str shift = match.groups[2];
+        if (shift.len > 0) {
+            shifted +=
+                str_eq_c(shift, "shift") ? 1 : (size_t)(shift.ptr[shift.len - 1] - '0');
+        } else if (match.groups[1].len > 0
+                   && shifted + (size_t)(match.groups[1].ptr[0] - '0') == number) {
+            return match.groups[0];
+        }
+    }
+    return STR_LIT("");
+}
+
 static void name_positionals(struct inference *init, struct str script)
 {
     struct usage *usage = &init->usage;
@@ -68,17 +90,13 @@ static void name_positionals(struct inference *init, struct str script)
     for (size_t i = 0;
          i < USAGE_WORDS_MAX && words[i] != NULL && !finds("^-|=", str_from(words[i]));
          i++) {
-        struct pattern_match match;
-        AUTO_FREE char *use = mem_printf(
-            "(?m)^(?:(?:[^#\\n]*;)?[ \\t]*(?:export )?(?=\\w+=)|[^#\\n]*? --?)"
-            "(?<name>[A-Za-z][\\w-]+)[= ]\"?\\$\\{?%zu\\b",
-            i + 1);
-        AUTO_FREE char *number = mem_printf("arg%zu", i + 1);
-        struct str name =
-            find(use, script, &match) ? match.groups[0] : str_from(number);
-        usage->words[usage->words_len++] =
-            str_from(settings_keep(&init->settings, name));
+        struct str name = positional_name(script, i + 1);
+        usage->words[i] =
+            str_from(name.len > 0 ? settings_keep(&init->settings, name)
+                                  : draft_keep(&init->draft, "arg%zu", i + 1));
+        usage->words_len = name.len > 0 ? i + 1 : usage->words_len;
     }
+    init->script_positionals = usage->words_len;
 }
 
 static void read_python_files(struct inference *init, struct str script)
@@ -107,7 +125,8 @@ void wrapper_read(struct inference *init)
     read_python_files(init, script);
     init->drops_options =
         !finds("\\$\\{?[@*#]|\\b(shift|getopts|source)\\b|(?m)^\\. ", script);
-    if (init->drops_options && init->usage.words_len == 0) {
+    bool parses_options = finds("\\bwhile\\b.*(\\$[#1]|getopts)", script);
+    if (!parses_options && init->usage.words_len == 0) {
         name_positionals(init, script);
     }
     for (size_t from = 0; shell_line_next(&init->draft, &line, script, from);

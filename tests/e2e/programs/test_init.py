@@ -375,6 +375,8 @@ def objectives(lab):
              "    torch.save(m, p)\n", "read: best}"),
             ("for e in r:\n  print(f'val_loss={x}')\n  if x < best:\n    best = x\n"
              "  torch.save(m, p)\n", "read: last}"),
+            ("def stop(self):\n  if self.best_score is None:\n    self.save_checkpoint(m)\n"
+             "print(f'val_loss={x}')\n", "read: best}"),
             ("joblib.dump(m, 'm.pkl')\nprint(f'val_loss={x}')\n", "keep_files: true"),
             ("print(self)\nself.r['test_auc'] = x\nprint(f'Test set AUC: {x}')\n",
              "{metric: Test set AUC,")):

@@ -124,6 +124,10 @@ def positionals_have_the_scripts_names(lab):
     init(lab, RUN + "sh p.sh a 0.1,0.2 1,2")
     assert "p.sh a {lr} {seed}" in lab.read("sweep.yaml"), lab.read("sweep.yaml")
     equal(sorted(run[2:] for run in received(lab)), list(itertools.product("12", ("0.1", "0.2"))))
+    assert "--seed may not reach" in init(lab, "-o - sh p.sh a 0.1..1 0 --seed 1,2").out
+    lab.write("p.sh", 'lr=$1; shift\nseed=$1; shift\npython3 train.py --lr $lr --seed $seed "$@"')
+    text = init(lab, "-o - sh p.sh 0.1..1 1,2 -b 8,16").out
+    assert "p.sh {lr} {seed} -b {batch_size}\n" in text and "seeds: [1, 2]" in text, text
 
 
 def constants_by_name(lab):
