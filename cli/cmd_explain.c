@@ -85,6 +85,28 @@ static void put_wait_reason(struct look *look,
     json_put_optional(found, "waiting", reason);
 }
 
+/* The engine knows neither the sweep's place, nor that its whole matrix is meant. */
+static void correct_next(struct look *look,
+                         const struct where *where,
+                         const char *ref,
+                         json_t *found)
+{
+    AUTO_JSON json_t *sweep = NULL;
+    if (look_ask(look, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
+        return;
+    }
+    wait_reasons_add(NULL, where, sweep);
+    const json_t *reasons = json_object_get(json_object_get(found, "now"), "reasons");
+    for (size_t i = 0; i < json_array_size(reasons); i++) {
+        json_t *reason = json_array_get(reasons, i);
+        if (json_equal(json_object_get(reason, "change"),
+                       json_object_get(found, "next"))) {
+            json_put_optional(reason, "change", json_str(sweep, "next"));
+        }
+    }
+    json_put_optional(found, "next", json_str(sweep, "next"));
+}
+
 /* A matrix is explained by the cell that the engine finds to determine its state. */
 static void choose_cell(struct look *look, const struct where *where, json_t *args)
 {
@@ -112,7 +134,8 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
     json_t *now = NULL;
     struct where where;
     where_resolve(opts, &where);
-    json_put_str(args, "ref", opts->args_len > 0 ? opts->args[0] : "last");
+    const char *ref = opts->args_len > 0 ? opts->args[0] : "last";
+    json_put_str(args, "ref", ref);
     if (look_open(&where, &look, err) != ERR_OK) {
         return err->code;
     }
@@ -127,6 +150,9 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
         put_wait_reason(look, &where, found, now);
     }
     json_put(found, "now", now);
+    if (is_table && json_flag(found, "interrupted")) {
+        correct_next(look, &where, ref, found);
+    }
     put_findings(look, found);
     *found_out = json_incref(found);
     return ERR_OK;

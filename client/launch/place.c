@@ -10,9 +10,7 @@
 #include "client/connection/where.h"
 #include "client/reports/live_warnings.h"
 #include "coordinator/coordinator.h"
-#include "core/matrix_tags.h"
 #include "core/spec/pool_spec.h"
-#include "core/step_tags.h"
 #include "store/shared_home.h"
 
 bool launch_read_for(const char *home, const json_t *sweep, struct launch *out)
@@ -71,9 +69,7 @@ void place_read(const char *home, const char *ref, struct launch *out)
     if (ref == NULL || where_ask(&where, "show", "ref", ref, &sweep, NULL) != ERR_OK) {
         return;
     }
-    const json_t *tags = json_object_get(sweep, "tags");
-    const char *id = json_str(tags, TAG_CELL) != NULL ? json_text(tags, TAG_STEP_PARENT)
-                                                      : json_text(sweep, "id");
+    const char *id = text_or(json_str(sweep, "matrix_id"), json_text(sweep, "id"));
     /* Earlier releases stored some places only with the state of their jobs. */
     bool is_known = (launch_read_sweep(home, id, out) || launch_read(home, id, out)
                      || launch_read_for(home, sweep, out))

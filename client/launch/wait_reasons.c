@@ -63,8 +63,8 @@ void wait_reasons_fini(struct wait_reasons *cache)
 static void advise_allocation(json_t *known_pools, const char *home, json_t *sweep)
 {
     AUTO_LAUNCH struct launch launch;
-    if (!launch_read_sweep(home, json_text(sweep, "id"), &launch)
-        || launch.first_pool == NULL) {
+    const char *id = text_or(json_str(sweep, "matrix_id"), json_text(sweep, "id"));
+    if (!launch_read_sweep(home, id, &launch) || launch.first_pool == NULL) {
         return;
     }
     if (json_object_get(known_pools, launch.first_pool) == NULL) {

@@ -142,6 +142,13 @@ def write_workflow(lab: Lab, trials: int, gpus: int = 0) -> str:
         f"    {line}\n" for line in (*keys, "code: [trial.sh]")))
 
 
+def a_cell_runs_in_the_pool_of_its_matrix(lab):
+    text = lab.read(write(lab, "s", 1)).replace("{x}", "{x} {m}") + "matrix: {m: [a, b]}\n"
+    expect(lab, "1h", "run", lab.write("s.yaml", text), *pool("1h"))
+    lab.winnow("enqueue", "s.a", "x=0.5")
+    expect(lab, "1h", "resume", "s.a")
+
+
 def a_workflow_keeps_its_pool(lab: Lab) -> None:
     expect(lab, "1h", "run", write_workflow(lab, 1), *pool("1h"))
     assert "time 1h" in expect(lab, "1h", "run", write_workflow(lab, 2)).err
@@ -162,4 +169,5 @@ main(*(combination(*cell) for cell in
        (CELLS if sys.argv[1:] == ["all"] else random.Random(1).sample(CELLS, 7))),
      a_queued_coordinator_job_is_corrected, a_new_sweep_says_that_it_runs_elsewhere,
      the_address_of_the_coordinator_is_kept, repeats_can_be_detached,
-     a_workflow_keeps_its_pool, a_step_does_not_borrow_a_pool, a_replacement_keeps_the_pool)
+     a_workflow_keeps_its_pool, a_step_does_not_borrow_a_pool, a_replacement_keeps_the_pool,
+     a_cell_runs_in_the_pool_of_its_matrix)
