@@ -111,7 +111,9 @@ class LocalTrials:
         result = codec.decode_result(entry["result"], self._job["secret"])
         if result is None:
             return int(entry.get("status", 1))
-        ended = codec.Codec().unpack_trial(result["trial"])
+        ended = codec.Codec(self._arguments["func"]).unpack_trial(result["trial"])
+        for name, value in ended.params.items():
+            objective.log_param(name, ended.distributions[name], value)
         return objective.report(result, ended, entry["result"])
 
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any], sweep: SweepDriver) -> int:

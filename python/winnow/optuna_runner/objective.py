@@ -90,6 +90,14 @@ class AgentPruner(optuna.pruners.BasePruner):
         return agent.should_stop()
 
 
+def log_param(name: str, distribution: Any, value: Any) -> None:
+    spec = parameter_spec(sweep_file.storable(distribution))
+    number = distribution.to_internal_repr(value)
+    fixed = (spec["choice"][int(number)] if "choice" in spec
+             else int(number) if "int" in spec else float(number))
+    agent.suggest(escape_name(name), spec, fixed)
+
+
 class Trial(optuna.Trial):
     """Also reports to winnow what does not pass through the sampler."""
 
@@ -97,11 +105,7 @@ class Trial(optuna.Trial):
         is_new = name not in self.storage.get_trial(self._trial_id).params
         value = super()._suggest(name, distribution)
         if is_new and name not in self.study.sampler.suggested:
-            spec = parameter_spec(sweep_file.storable(distribution))
-            number = distribution.to_internal_repr(value)
-            fixed = (spec["choice"][int(number)] if "choice" in spec
-                     else int(number) if "int" in spec else float(number))
-            agent.suggest(escape_name(name), spec, fixed)
+            log_param(name, distribution, value)
         return value
 
     def report(self, value: float, step: int) -> None:

@@ -364,10 +364,19 @@ class OptimizeCall:
     def _accept_stored(self, files: SweepDirectory, writer: StudyWriter) -> set[int]:
         """Returns the indexes of the trials from before an interruption."""
         callbacks, seen = self._callbacks, set[int]()
+        study = self._study
+        is_in_memory = isinstance(study._storage, optuna.storages.InMemoryStorage)
         self._state = ResumedCallbacks(
             self._arguments["func"] if self._place is Place.DRIVER else None, callbacks, files,
-            isinstance(self._study._storage, optuna.storages.InMemoryStorage))
-        for entry, called in self._state.earlier_trials(self._driver.open_files):
+            is_in_memory)
+        attrs = read_pickle(files.path("study")) if files.has("study") else None
+
+        def restore_attrs() -> None:
+            if attrs is not None and is_in_memory and callbacks:
+                self._codec.set_study_attrs(study._storage, study._study_id, attrs)
+                self._share_attrs(files)
+
+        for entry, called in self._state.earlier_trials(self._driver.open_files, restore_attrs):
             self._callbacks = called
             seen.add(entry["index"])
             self._started = time.monotonic() - entry["elapsed"]

@@ -6,13 +6,28 @@ changed the study. The files are those of later trials by now, so callbacks must
 """
 from __future__ import annotations
 
+import collections
 import functools
-from collections.abc import Iterator
+import sys
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from winnow.optuna_runner.saved_state import SavedState, dependent_callbacks
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import SweepDirectory
+
+
+@functools.cache
+def _forbidden_events() -> set[str]:
+    """An audit hook cannot be removed, so there is one for the process."""
+    events: set[str] = set()
+
+    def check(event: str, _: Any) -> None:
+        if event in events:
+            raise PermissionError("winnow does not repeat this for a trial of the interrupted run")
+
+    sys.addaudithook(check)
+    return events
 
 
 class ResumedCallbacks:
@@ -24,39 +39,41 @@ class ResumedCallbacks:
         self._called = [one for one in callbacks if one not in dependent]
         self._state = SavedState([objective, *(dependent if is_in_memory else callbacks)],
                                  files.path("variables"))
-        self._fallback = SavedState(self._called if is_in_memory else [], files.path("callbacks"))
+        self._repeated = SavedState(self._called if is_in_memory else [], files.path("callbacks"))
         self._has_failed = False
 
     def save(self, handled: int | None = None) -> None:
         """`handled` is the index of the trial whose callbacks have just returned."""
         self._state.save()
-        self._fallback.save()
+        self._repeated.save()
         if handled is not None and self._called:
             self._files.note_handled(handled)
 
     def _repeat(self, script: OpenFiles, callback: Any, study: Any, trial: Any) -> None:
+        _forbidden_events().update(("os.system", "subprocess.Popen"))  # Their writes are real.
         try:
             with installed_files().repeating(self._files.directory, script):
                 callback(study, trial)
-        except OSError:  # Its first call has moved or deleted the trial's files.
+        except OSError:  # Usually, its first call has moved or deleted the trial's files.
             self._has_failed = True
+        finally:
+            _forbidden_events().clear()
 
-    def _repair(self) -> None:
-        if self._has_failed:
-            self._fallback.restore()
-        self._has_failed = False
-
-    def earlier_trials(self, script: OpenFiles) -> Iterator[tuple[dict[str, Any], list[Any]]]:
+    def earlier_trials(self, script: OpenFiles, restore_study: Callable[[], None]
+                       ) -> Iterator[tuple[dict[str, Any], list[Any]]]:
         """Yields each stored result with the callbacks to call for it."""
         repeated = [functools.partial(self._repeat, script, one) for one in self._called]
-        unhandled = self._files.unhandled_result() if repeated else None
-        for count, entry in enumerate(self._files.results()):
-            if count == 0:
-                self._state.restore()
-            if entry["index"] != unhandled:
+        last = next(iter(collections.deque(self._files.results(), maxlen=1)), None)
+        if last is None:
+            return
+        self._state.restore()
+        is_handled = not repeated or self._files.last_handled() == last["index"]
+        for entry in self._files.results():
+            if is_handled or entry["index"] != last["index"]:
                 yield entry, repeated
-                continue
-            self._repair()
-            yield entry, self._called
-            self.save(unhandled)
-        self._repair()
+        # With other files than at first, callbacks may have taken another course.
+        self._repeated.restore(warns=self._has_failed)
+        restore_study()
+        if not is_handled:
+            yield last, self._called
+            self.save(last["index"])

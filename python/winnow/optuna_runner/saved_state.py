@@ -75,12 +75,12 @@ class SavedState:
                 pickle.dump([variable.dump() for variable in self._variables], file)
             os.replace(file.name, self._path)
 
-    def restore(self) -> None:
+    def restore(self, warns: bool = True) -> None:
         saved = guarded(read_pickle, self._path, default=[])
         if len(saved) != len(self._variables):
             saved = [b""] * len(self._variables)
         lost = [variable.name for variable, data in zip(self._variables, saved)
                 if not guarded(variable.load, data, default=False)]
-        if lost:
+        if lost and warns:
             notify("trials from before the interruption are in the study, but their changes "
                    f"to {quoted(lost)} are lost")

@@ -253,12 +253,9 @@ class SweepDirectory:
     def note_handled(self, index: int) -> None:
         self._set_number("handled", index)
 
-    def unhandled_result(self) -> int | None:
-        """The index of the last result, if its callbacks may not have returned."""
-        last = None
-        for entry in self.results():
-            last = entry["index"]
-        return None if last == self._number("handled") else last
+    def last_handled(self) -> int | None:
+        """The index of the last trial whose callbacks have returned."""
+        return self._number("handled")
 
     def request_callbacks(self, index: int) -> None:
         if self.has("driver"):

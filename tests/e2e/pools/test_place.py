@@ -145,7 +145,7 @@ def write_workflow(lab: Lab, trials: int, gpus: int = 0) -> str:
 def a_cell_runs_in_the_pool_of_its_matrix(lab):
     text = lab.read(write(lab, "s", 1)).replace("{x}", "{x} {m}") + "matrix: {m: [a, b]}\n"
     expect(lab, "1h", "run", lab.write("s.yaml", text), *pool("1h"))
-    lab.winnow("enqueue", "s.a", "x=0.5")
+    lab.winnow("enqueue", "s.a", "x=0.5", "m=a")
     expect(lab, "1h", "resume", "s.a")
 
 

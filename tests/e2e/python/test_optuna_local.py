@@ -230,12 +230,18 @@ def repeated_callbacks_leave_files_alone(lab):
                 shutil.copy("last", "copied")
                 os.replace(f"model{trial.number}", "moved")
                 best = trial.value
+                study.set_user_attr("kept", trial.number)
+        def by_shell(study, trial):
+            if trial.value == study.best_value:
+                os.system("cp last by_shell")
         open("log", "w").close()
-        optuna.create_study().optimize(objective, n_trials=4, callbacks=[keep])
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=4, callbacks=[keep, by_shell])
+        print(study.user_attrs["kept"])
     """)
     lab.winnow(*command(slots=1), status=130)
-    lab.winnow(*command(slots=1))
-    equal([lab.read("copied"), lab.read("moved")], ["1", "1"])
+    equal(lab.winnow(*command(slots=1)).out, "1\n")
+    equal([lab.read(name) for name in ("copied", "moved", "by_shell")], ["1"] * 3)
     equal([lab.lines("log"), lab.lines("appended")], [list("0123")] * 2)
 
 
