@@ -90,6 +90,7 @@ class OptimizeCall:
         self._count = 0
         self._started = time.monotonic()
         self._progress: Any = None
+        self._sweep: SweepDriver | None = None
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
         self._checking_s = 0.0
@@ -392,7 +393,7 @@ class OptimizeCall:
                 stack.enter_context(files.in_sequence())
             if self._place is not Place.REPLAY:
                 listener = stack.enter_context(server.listening(files))
-            sweep = stack.enter_context(self._start(files))
+            sweep = self._sweep = stack.enter_context(self._start(files))
             self._state.save()
             self._is_stopping = False
             self._stop_if_over(sweep, files)
@@ -598,6 +599,8 @@ class OptimizeCall:
             for callback in self._callbacks if self._error is None else ():
                 callback(self._study, copy.deepcopy(trial))
         except (Exception, SystemExit) as error:
+            if self._sweep is not None and self._sweep.interrupted:  # as was its subprocess
+                raise KeyboardInterrupt from error
             self._error = error
 
     def _exception(self, result: dict[str, Any], reference: str) -> BaseException:

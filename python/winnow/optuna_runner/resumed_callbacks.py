@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from winnow.optuna_runner.saved_state import SavedState, dependent_callbacks
+from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import SweepDirectory
 
@@ -41,12 +42,14 @@ class ResumedCallbacks:
                                  files.path("variables"))
         self._repeated = SavedState(self._called if is_in_memory else [], files.path("callbacks"))
         self._has_failed = False
+        self._has_callbacks = bool(callbacks)
+        self._calls_all = is_in_memory and not dependent
 
     def save(self, handled: int | None = None) -> None:
         """`handled` is the index of the trial whose callbacks have just returned."""
         self._state.save()
         self._repeated.save()
-        if handled is not None and self._called:
+        if handled is not None and self._has_callbacks:
             self._files.note_handled(handled)
 
     def _repeat(self, script: OpenFiles, callback: Any, study: Any, trial: Any) -> None:
@@ -67,7 +70,7 @@ class ResumedCallbacks:
         if last is None:
             return
         self._state.restore()
-        is_handled = not repeated or self._files.last_handled() == last["index"]
+        is_handled = not self._has_callbacks or self._files.last_handled() == last["index"]
         for entry in self._files.results():
             if is_handled or entry["index"] != last["index"]:
                 yield entry, repeated
@@ -75,5 +78,8 @@ class ResumedCallbacks:
         self._repeated.restore(warns=self._has_failed)
         restore_study()
         if not is_handled:
+            if last["result"] and not self._calls_all and self._files.has("handled"):
+                notify(f"the callbacks of trial {self._files.name}/{last['index']} were "
+                       "interrupted, so what they save may be missing")
             yield last, self._called
             self.save(last["index"])

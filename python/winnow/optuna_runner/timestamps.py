@@ -10,6 +10,7 @@ import re
 import shutil
 import time
 from collections.abc import Iterable, Mapping
+from pathlib import PurePath
 from typing import Any
 
 DIGITS_MIN = 6
@@ -33,7 +34,7 @@ def _texts(started: int, name: str, value: Any) -> dict[str, str]:
     if type(members) is dict and len(members) < TEXT_MAX:
         named = {f"{name}.{key}": item for key, item in members.items() if type(key) is str}
     return {key: str(item) for key, item in named.items()
-            if issubclass(type(item), (str, os.PathLike))
+            if issubclass(type(item), (str, PurePath))
             or (type(item) is int and started <= item <= time.time())}
 
 
