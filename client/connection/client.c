@@ -105,6 +105,9 @@ on_recv(void *ctx, uint64_t peer, const uint8_t *data, size_t len, const char *u
     } else if (msg.type == MSG_REFUSE) {
         const Winnow__Refuse *refuse = msg.env->refuse;
         client->was_missed = client->waiting;
+        /* A coordinator that exits may send this right behind a response. The next
+         * request would go unread. */
+        client->is_lost |= !client->waiting || refuse->code == ERR_CLOSED;
         bool known = refuse->code != ERR_OK && refuse->code < ERR_NR;
         finish(client, known ? (enum err_code)refuse->code : ERR_INTERNAL,
                refuse->text != NULL ? refuse->text : "refused by the coordinator");

@@ -283,18 +283,14 @@ void dispatch_frame(struct coordinator *c,
     }
 }
 
-/* A local command whose first request came too late learns that it was not carried out,
- * and so may repeat it without a coordinator. */
 void dispatch_farewell(struct coordinator *c)
 {
-    static const struct err too_late = { .code = ERR_CLOSED, .msg = "the coordinator is shutting down" };
+    const struct err *why = &c->holds.farewell;
     size_t pos = 0;
     void *item = NULL;
     while (map_u64_next(&c->sessions.by_peer, &pos, NULL, &item)) {
         struct session *session = item;
-        const struct err *why = session->is_client ? &c->holds.farewell : &too_late;
-        bool is_command = session->transport != NULL && session->transport == c->links[LINK_LOCAL].transport;
-        if ((session->is_client || is_command) && session->agent_id == NULL) {
+        if (session->is_client && session->agent_id == NULL) {
             tell(c, session,
                  (struct message){
                      .kind = TO_AGENT_REFUSE,

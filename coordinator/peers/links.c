@@ -46,18 +46,15 @@ static struct session *add_session(struct link *link, uint64_t transport_peer)
 
 /* Only the home's owner reaches winnow.sock and the transport inside the process.
  * A command also finds this coordinator through a home that was emptied or moved. It
- * is not served then, and starts its own. */
+ * gets no session then, and starts its own. */
 static void on_peer_up(void *ctx, uint64_t transport_peer)
 {
     struct link *link = ctx;
-    struct coordinator *c = link->owner;
-    if (c->phase == PHASE_RUN) {
-        store_thread_check_home(c->store);
+    if (link->owner->phase == PHASE_RUN) {
+        store_thread_check_home(link->owner->store);
     }
-    /* See dispatch_farewell. */
-    bool is_late = c->phase == PHASE_FLUSH && link->kind == LINK_LOCAL;
-    if (c->phase == PHASE_RUN || is_late) {
-        add_session(link, transport_peer)->who = c->owner;
+    if (link->owner->phase == PHASE_RUN) {
+        add_session(link, transport_peer)->who = link->owner->owner;
     }
 }
 

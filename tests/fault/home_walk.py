@@ -31,7 +31,7 @@ SWEEPS_MAX = 8
 TRIAL = ("echo NAME $WINNOW_TRIAL >>starts; sleep 0.05; seq 5000; "
          "echo NAME {x} 2>/dev/null >$WINNOW_ARTIFACTS/model; echo value=$(date +%N)")
 # A coordinator exits with its last command, and the walk kills both at any time.
-EXITED = "coordinator.*(shutting down|exited|closed|lost|disconnected)|connection.*(lost|closed)"
+EXITED = "coordinator.*(shutting down|exited|closed|lost)|connection.*(lost|closed)"
 
 
 def page_request(url, body=None):
