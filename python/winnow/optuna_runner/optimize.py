@@ -116,7 +116,7 @@ class OptimizeCall:
 
     def _is_same_call(self, earlier: dict[str, Any]) -> bool:
         """A finished call is reused only with evidence that its results belong here."""
-        stamps = self._stamps.keys() & earlier.get("stamps", {})
+        stamps = timestamps.renewed(earlier.get("stamps", {}), self._stamps)
         if (not earlier["done"] or self._driver.supervisor.crashed is not None
                 or variables.distance(earlier, self._signature, stamps) == 0):
             return True
@@ -151,8 +151,8 @@ class OptimizeCall:
 
     def _link_earlier_files(self, earlier: dict[str, str]) -> set[str]:
         """Returns the variables that name them."""
-        paths = {name: timestamps.new_paths(earlier[name], text)
-                 for name, text in self._stamps.items() if earlier.get(name, text) != text}
+        paths = {name: timestamps.new_paths(earlier[name], self._stamps[name])
+                 for name in timestamps.renewed(earlier, self._stamps)}
         for old, new in sorted(pair for found in paths.values() for pair in found.items()):
             timestamps.link_missing(old, new)
             self._driver.warn_once("stamps", f"the interrupted run's files, such as '{old}', now "
@@ -599,7 +599,8 @@ class OptimizeCall:
             for callback in self._callbacks if self._error is None else ():
                 callback(self._study, copy.deepcopy(trial))
         except (Exception, SystemExit) as error:
-            if self._sweep is not None and self._sweep.interrupted:  # as was its subprocess
+            # Ctrl-C also reaches the programs that a callback has started.
+            if self._sweep is not None and self._sweep.interrupted:
                 raise KeyboardInterrupt from error
             self._error = error
 

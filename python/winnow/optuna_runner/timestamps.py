@@ -47,6 +47,12 @@ def find(started: int, values: Mapping[str, Any]) -> dict[str, str]:
             and len(text) < TEXT_MAX and any(one in digits for one in times)}
 
 
+def renewed(earlier: Mapping[str, str], now: Mapping[str, str]) -> set[str]:
+    """The names whose texts differ, but only in digits."""
+    return {name for name in earlier.keys() & now.keys() if earlier[name] != now[name]
+            and re.sub(r"\d", "", earlier[name]) == re.sub(r"\d", "", now[name])}
+
+
 def wait_for_change(started: int, texts: Iterable[str]) -> None:
     """A finished call returns at once, and the next study must not get the same directory."""
     now = int(time.time())
