@@ -148,8 +148,8 @@ static void write_sources(struct inference *init)
 #define SAVES_IF_BETTER                                                                \
     "(?m)^([ \\t]+)(?:el)?if "                                                         \
     "(?=[^#\\n]*(?:[<>]|==|is None|improve|(?:is|save)_best))[^#\\n]*"                 \
-    "(?i:best|(?:min|max)_\\w*(?:loss|acc)|(?:loss|acc)\\w*[_ "                        \
-    "<=>]+(?:min|max)\\b).*\\n"                                                        \
+    "(?i:best|(?:min|max)_\\w*(?:loss|acc)"                                            \
+    "|(?:loss|acc)\\w*[_ <=>]+(?:min|max)\\b).*\\n"                                    \
     "(?:(?:\\1[ \\t].*|[ \\t\\r]*)\\n){0,20}?"                                         \
     "\\1[ \\t][^#\\n]*(?:save\\w*|deepcopy|copyfile|dump)\\("
 

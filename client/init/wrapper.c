@@ -60,10 +60,12 @@ static void read_arguments(struct inference *init,
     }
 }
 
+/* A comment, a numbered argument with its name, or a `shift`. */
 #define NAMES_OR_SHIFTS                                                                \
-    "(?m)(?:^|\\s)#.*|(?:(?:^|;)[ \\t]*(?:export )?(?=\\w+=)| --?)"                    \
-    "(?<name>[A-Za-z][\\w-]+)[= "                                                      \
-    "]\"?\\$\\{?(?<number>[1-9])\\b|(?<shift>\\bshift\\b(?: \\d)?)"
+    "(?m)(?:^|\\s)#.*"                                                                 \
+    "|(?:(?:^|;)[ \\t]*(?:export )?(?=\\w+=)| --?)"                                    \
+    "(?<name>[A-Za-z][\\w-]+)[= ]\"?\\$\\{?(?<number>[1-9])\\b"                        \
+    "|(?<shift>\\bshift\\b(?: \\d)?)"
 
 /* As in `lr=$2` or `--lr $2`; empty if the script gives it none. */
 static struct str positional_name(struct str script, size_t number)
