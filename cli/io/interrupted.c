@@ -7,7 +7,6 @@
 #include "base/json_reader.h"
 #include "cli/io/io.h"
 #include "cli/io/output.h"
-#include "client/launch/launch.h"
 #include "core/states.h"
 
 static void show_excluded(json_t *row)
@@ -83,7 +82,6 @@ void interrupted_say(const struct where *where, const char *ref)
     AUTO_JSON json_t *sweep = NULL;
     if (where_ask(where, "show", "ref", ref, &sweep, NULL) == ERR_OK
         && strcmp(json_text(sweep, "state"), "finished") != 0) {
-        wait_reasons_add(NULL, where, sweep);
         AUTO_FREE char *next = interrupted_next(where, sweep);
         output_say("no command is running the sweep; continue with %s", next);
     }
