@@ -235,7 +235,8 @@ def diverged_seeds(lab):
     result = lab.json("table", "first")[0]["metrics"]["acc"]
     equal((result["mean"], result["runs"]), (22.5, 2))
     assert "is not a number" in lab.winnow("failures", "first").out
-    assert "diverged" not in lab.winnow("failures", "repeated").out
+    equal([line.split()[0] for line in lab.winnow("failures", "repeated").out.splitlines()
+           if "×" in line], ["1"])
     lab.write("t.sh", "echo acc=$1$2\n")
     lab.winnow("run", file, "--http", "none", status=None)
     lab.winnow("retry", "first")
@@ -272,6 +273,10 @@ artifacts: [{path: model, keep: best 1}]
               [2.5, 2.5, 2])
     assert "exploded" in lab.winnow("logs", "s.crash/0").out
     assert "exploded" in lab.winnow("failures", "s").out
+    lab.write("t.sh", "echo acc=$2; [ $2 = 3 ]\n")
+    lab.winnow("run", "s.yaml", "--new", "--http", "none", status=1)
+    equal([run["state"] for run in lab.json("show", "s.nan/0")["runs_list"]],
+          ["failed", "failed", "finished"])
 
 
 main(lora, domainbed, corl, wanda, pytorch_cifar, gcn, td3, patchtst, lightgcn, ft_transformer,
