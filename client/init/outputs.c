@@ -149,7 +149,7 @@ static const char *path_below(const char *path, const char *directory)
 {
     struct str base =
         str_from(directory + (text_has_head(directory, ".", '/') ? 2 : 0));
-    path += str_starts(str_from(path), STR_LIT("./")) ? 2 : 0;
+    path += text_has_head(path, ".", '/') ? 2 : 0;
     base.len -= str_ends(base, STR_LIT("/")) ? 1 : 0;
     bool is_below = base.len > 0 && str_starts(str_from(path), base)
                     && (path[base.len] == '/' || path[base.len] == '\0');
