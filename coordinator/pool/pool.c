@@ -218,7 +218,10 @@ static void apply_job(struct pools *pools, const struct record *record, struct m
         job->silent_since = now;
         job->started = false;
     }
-    job->started = job->started || (said->spoke && !job->spoke);
+    if (said->spoke && !job->spoke) {
+        job->started = true;
+        job->started_during_call = pool->busy;
+    }
     job->state = said->state;
     job->refused = said->state == JOB_ASKED && record->cause != NULL;
     job->spoke = job->spoke || said->spoke;

@@ -182,7 +182,8 @@ static void job_found(struct pool *pool,
         end_job(pool, job, words, now, out);
         return;
     }
-    enum job_state state = str_eq(seen->state, STR_LIT("runs")) ? JOB_RUNS : JOB_WAITS;
+    bool runs = job->started_during_call || str_eq(seen->state, STR_LIT("runs"));
+    enum job_state state = runs ? JOB_RUNS : JOB_WAITS;
     bool new_id = id[0] != '\0' && (job->id == NULL || strcmp(job->id, id) != 0);
     if (state != job->state || new_id) {
         pool->look_ms = POOL_LOOK_MS_MIN;
@@ -259,7 +260,11 @@ static void on_ask_response(struct pool *pool,
     pool->look_at = mono_add_ms(now, POOL_LOOK_MS_MIN);
     if (answer->ok) {
         size_t len = strcspn(answer->text, "\r\n");
-        change(pool, job, JOB_WAITS, mem_strndup(answer->text, len), NULL, out);
+        change(pool, job, job->started_during_call ? JOB_RUNS : JOB_WAITS,
+               mem_strndup(answer->text, len), NULL, out);
+        return;
+    }
+    if (job->started_during_call) {
         return;
     }
     if (has_unreachable(pool)) { /* an outage must not stop the pool */
@@ -311,5 +316,8 @@ void pools_handle_response(struct pools *pools,
         if (job != NULL) {
             on_ask_response(pool, job, answer, now, out);
         }
+    }
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        pool->jobs.ptr[i]->started_during_call = false;
     }
 }

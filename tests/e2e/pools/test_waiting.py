@@ -141,6 +141,8 @@ def account(lab):
     sweep(lab, "retry: {failed: 0}", "[ $WINNOW_TRIAL != 0 ] && echo value=1")
     run = lab.start("run", "s.yaml", *POOL, "--max-jobs", "1", "--set", "idle=10h")
     wait_for("the job", lambda: site.load("jobs"))
+    site.change(1, why="Priority")
+    wait_for("the job to be recorded as pending", lambda: "Priority" in lab.winnow("pool").out)
     job = site.start(1)
     job.stdin.write(site.job(1)["script"])
     job.stdin.close()

@@ -254,6 +254,41 @@ static void test_a_job_that_is_requeued(void **state)
     pool_rig_fini(&rig);
 }
 
+static void test_an_agent_that_connects_during_the_submission(void **state)
+{
+    UNUSED(state);
+    for (int is_accepted = 0; is_accepted <= 1; is_accepted++) {
+        struct pool_rig rig;
+        uint32_t pool = begin(&rig);
+        assert_int_equal(pool_rig_next(&rig), POOL_ASK);
+        pool_rig_agent(&rig, 1, true, true);
+        pool_rig_said(&rig, is_accepted, is_accepted ? "77\n" : "timed out");
+        const struct pool_job *job = pool_rig_job(&rig, 1);
+        assert_int_equal(job->state, JOB_RUNS);
+        assert_string_equal(job->id != NULL ? job->id : "", is_accepted ? "77" : "");
+        assert_int_equal(pool_rig_pool(&rig, pool)->fails, 0);
+        pool_rig_fini(&rig);
+    }
+}
+
+static void test_an_agent_that_connects_during_a_poll(void **state)
+{
+    UNUSED(state);
+    struct pool_rig rig;
+    begin(&rig);
+    uint32_t job = pool_rig_ask(&rig);
+    assert_int_equal(pool_rig_pass(&rig, LONG_MS), POOL_LOOK);
+    pool_rig_agent(&rig, job, true, true);
+    pool_rig_wait(&rig, 0);
+    pool_rig_said(&rig, true, "winnow-0-1\twaits\t1\tPriority\n");
+    assert_int_equal(pool_rig_job(&rig, job)->state, JOB_RUNS);
+    assert_null(pool_rig_job(&rig, job)->words);
+    /* A later poll is believed: the agent of a dead node still seems connected. */
+    pool_rig_look(&rig, "winnow-0-1\twaits\t1\tBeginTime\n");
+    assert_int_equal(pool_rig_job(&rig, job)->state, JOB_WAITS);
+    pool_rig_fini(&rig);
+}
+
 static void test_a_submit_limit_is_waited_for(void **state)
 {
     UNUSED(state);
@@ -406,6 +441,8 @@ int main(void)
         TEST(test_a_job_accepted_after_it_was_given_back),
         TEST(test_a_job_that_never_was),
         TEST(test_a_job_that_is_requeued),
+        TEST(test_an_agent_that_connects_during_the_submission),
+        TEST(test_an_agent_that_connects_during_a_poll),
         TEST(test_a_submit_limit_is_waited_for),
         TEST(test_max_waiting),
         TEST(test_jobs_that_start_while_the_coordinator_is_down),
