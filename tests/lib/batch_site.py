@@ -4,6 +4,8 @@ what belongs to them. They refuse options they do not know, and write down what 
 Nothing starts by itself: the test says what becomes of a job."""
 
 import argparse
+import contextlib
+import fcntl
 import json
 import os
 import re
@@ -67,16 +69,23 @@ class Site:
     def job(self, number):
         return self.load("jobs")[number - 1]
 
+    @contextlib.contextmanager
+    def editing_jobs(self):
+        """Locked, as a test may change one job while a command adds or cancels another."""
+        with open(os.path.join(self.folder, "lock"), "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            jobs = self.load("jobs")
+            yield jobs
+            self.save("jobs", jobs)
+
     def change(self, number, **changes):
-        jobs = self.load("jobs")
-        jobs[number - 1].update(changes)
-        self.save("jobs", jobs)
+        with self.editing_jobs() as jobs:
+            jobs[number - 1].update(changes)
 
     def add(self, **job):
-        jobs = self.load("jobs")
-        jobs.append({"id": len(jobs) + 1, "state": "waits", "why": "", "cwd": os.getcwd(),
-                     "env": dict(os.environ), **job})
-        self.save("jobs", jobs)
+        with self.editing_jobs() as jobs:
+            jobs.append({"id": len(jobs) + 1, "state": "waits", "why": "", "cwd": os.getcwd(),
+                         "env": dict(os.environ), **job})
         return len(jobs)
 
     def start(self, number, **more):
