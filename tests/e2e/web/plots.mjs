@@ -71,12 +71,13 @@ test(`each plot looks after ${UPDATES} updates as after a fresh load`, async () 
   }));
   const tick = () => context.clock.fastForward(4000);
   for (let i = 0; i < UPDATES; i++) {
-    await runTrials();
+    // The clock also runs by itself, so a tab may update before the other studies' trials end.
     let waiting = true;
     const updated = Promise.all(tabs.flatMap((tab, at) => VIEWS[at][2].map((kind) =>
       tab.waitForResponse((response) => response.url().includes(`kind=${kind}`))))).finally(() => {
       waiting = false;
     });
+    await runTrials();
     while (waiting) {
       await tick();
       await Promise.race([updated, sleep(200)]);
