@@ -131,7 +131,7 @@ def export(lab):
     lines = lab.winnow("export", "last/3", "last/5", "--format", "jsonl").out.splitlines()
     equal([json.loads(line)["number"] for line in lines], [3, 5])
     text = lab.winnow("export", "last", "--points", "--filter", "params.x = '2'").out
-    points = list(csv.DictReader(io.StringIO(text)))
+    points = [p for p in csv.DictReader(io.StringIO(text)) if not p["key"].startswith("system/")]
     equal(len(points), 4 * (3 + 1))
     equal([(int(p["step"]), float(p["value"])) for p in points if p["key"] == "loss"],
           [(1, 19), (2, 18), (3, 17)] * 4)

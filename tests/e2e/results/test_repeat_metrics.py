@@ -18,7 +18,7 @@ repeats: {max: 3, read: %s}
 
 
 def run(lab: Lab, read: str) -> None:
-    lab.winnow("run", lab.write("sweep.yaml", SWEEP % (read, read)))
+    lab.winnow("run", lab.write("sweep.yaml", SWEEP % (read, read)), "--sample", "off")
 
 
 def combined(lab: Lab) -> None:

@@ -12,7 +12,7 @@ SCRIPT = "for i in 1 2 3; do echo step=$i loss=$((i * {x})); done; echo value={x
 
 def run_and_look(lab):
     result = lab.winnow("run", lab.write("sweep.yaml", grid("g", 3, 4, SCRIPT)),
-                        "--slots", "2")
+                        "--slots", "2", "--sample", "off")
     assert "best trial 11: 34" in result.out, result
     assert "12/12 done" in result.err, result
 

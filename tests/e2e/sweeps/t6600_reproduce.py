@@ -107,7 +107,8 @@ def seen_by_mlflow(lab):
                        filter=f"metrics.loss >= {values[0]} AND tags.`mlflow.parentRunId` != ''")
     trials = [run["data"]["metrics"] for run in runs["runs"]
               if "." not in run["info"]["run_name"]]
-    equal([{m["key"]: m["value"] for m in metrics} for metrics in trials],
+    equal([{m["key"]: m["value"] for m in metrics if not m["key"].startswith("system/")}
+           for metrics in trials],
           [{"loss": value, "size": 2} for value in values])
 
 
