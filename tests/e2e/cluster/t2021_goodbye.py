@@ -24,7 +24,8 @@ def saving(lab, n):
     lab.write("hold", "")
     program = lab.write("train.sh", SAVES.format(saved=lab.path("saved"),
                                                  hold=lab.path("hold")))
-    return lab.write("s.yaml", grid("s", n, 1, f"exec bash {program}"))
+    text = grid("s", n, 1, f"exec bash {program}")
+    return lab.write("s.yaml", text.replace("grace: 1s", "grace: 20s"))
 
 
 def reach_hold(lab, n):
@@ -68,7 +69,8 @@ def ended_with_its_job(lab):
     for pid in tree(agent.pid):
         with contextlib.suppress(ProcessLookupError):  # a short `sleep` of the trial's
             os.kill(pid, signal.SIGTERM)
-    wait_for("their end", lambda: len(lab.lines("saved")) == 2)
+    # The agent would restart the first if the second took much longer to save.
+    wait_for("the first to end", lambda: lab.lines("saved"))
     equal(agent.end(), 0)
     equal([t["state"] for t in lab.json("trials")], ["queued", "queued"])
     os.unlink(lab.path("hold"))

@@ -9,17 +9,16 @@ from lab import WINNOW, equal, main, wait_for
 
 SWEEP = """sweep: 1
 name: s
-command: [sh, -c, "trap 'echo saved; exit 0' TERM; i=0; while [ $i -lt {steps} ]; do sleep 0.1;
-  i=$((i + 1)); done; echo loss={{x}}"]
+command: [sh, -c, "trap 'echo saved; exit 0' TERM; sleep {tenths}e-1 & wait; echo loss={{x}}"]
 objective: {{metric: loss}}
 space: {{x: {{int: [1, {trials}]}}}}
 search: {{sampler: grid}}
 """
 
 
-def begin(lab, steps, trials):
+def begin(lab, tenths, trials):
     _, endpoint = lab.coordinator()
-    lab.winnow("submit", lab.write("s.yaml", SWEEP.format(steps=steps, trials=trials)))
+    lab.winnow("submit", lab.write("s.yaml", SWEEP.format(tenths=tenths, trials=trials)))
     return endpoint
 
 
@@ -85,7 +84,7 @@ def shared_folder(lab):
     env = {"WINNOW_HOME": ""}
     agents = [lab.start("agent", "--slots", "1", "--work-dir", lab.path(f"w{i}"),
                         "--idle-exit", "3s", env=env) for i in range(2)]
-    sweep = lab.write("s.yaml", SWEEP.format(steps=1, trials=6))
+    sweep = lab.write("s.yaml", SWEEP.format(tenths=1, trials=6))
     lab.winnow("submit", sweep, "--follow", env=env)
     trials = subprocess.run([WINNOW, "trials", "-o", "json"], cwd=below, env={**lab.env, **env},
                             stdout=subprocess.PIPE, check=True).stdout

@@ -36,7 +36,8 @@ for step in range(1, 10):
     value += 9 if x == 0.25 and step == 2 else 0
     print("loss=%r step=%d" % (value, step), flush=True)
     printed.append([step, value])
-    stopped = signal.sigtimedwait([signal.SIGTERM], float(sys.argv[3])) is not None
+    # After a poor value, a busy agent has time to stop the trial before its next step.
+    stopped = signal.sigtimedwait([signal.SIGTERM], 10 if value > 0.5 else 0.1) is not None
     if stopped:
         break
 note("stopped" if stopped else "whole")
@@ -51,7 +52,7 @@ def sweep_file(lab):
     points = "".join(f"  - {{x: {x}}}\n" for x in VALUES)
     return lab.write("sweep.yaml", f"""sweep: 1
 name: s
-command: [python3, trial.py, {lab.folder}, "{{x}}", "0.1"]
+command: [python3, trial.py, {lab.folder}, "{{x}}"]
 objective: {{metric: loss, goal: min}}
 space: {{x: {{float: [0, 1]}}}}
 search: {{sampler: random, seed: 1}}

@@ -290,7 +290,7 @@ def tries_one_trial(lab):
 def tries_in_time(lab):
     """A trial that goes on is ended, by its limit or a person, and still shown."""
     text = grid("t", 1, 1, "echo value=1; trap '' TERM; while :; do sleep 1; done")
-    path = lab.write("sweep.yaml", text.replace("grace: 1s", "grace: 100ms, time_limit: 300ms"))
+    path = lab.write("sweep.yaml", text.replace("grace: 1s", "grace: 100ms, time_limit: 2s"))
     found = lab.json("plan", path, "--try")
     equal((found["end"], found["objective"]["found"]), ("stopped", True))
     path = lab.write("sweep.yaml", text)
