@@ -84,8 +84,7 @@ struct pool_job {
     struct mono silent_since; /* it has been running without an agent since then */
     bool awaited;     /* set by the caller: its silent agent still has its trials */
     bool unreachable; /* `look` cannot reach its host */
-    /* Its agent first connected during the current call, whose response may be older.
-     */
+    /* Its agent first connected during this call, so the response may be stale. */
     bool started_during_call;
 };
 
