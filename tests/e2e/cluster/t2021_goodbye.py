@@ -10,7 +10,8 @@ import subprocess
 from lab import WINNOW, equal, grid, main, process_alive, wait_for
 
 # Saves at TERM, and prints while it does.
-SAVES = """trap 'for i in 1 2 3; do echo saving $i; sleep 0.02; done; echo >>{saved}; exit 0' TERM
+SAVES = """trap 'for i in 1 2 3; do echo saving $i; sleep 0.02; done
+    echo $WINNOW_TRIAL >>{saved}; exit 0' TERM
 for step in {{1..20}}; do
     [ $step = 5 ] && while [ -e {hold} ]; do sleep 0.01 & wait $!; done
     echo step=$step value=$step
@@ -72,6 +73,7 @@ def ended_with_its_job(lab):
     # The agent would restart the first if the second took much longer to save.
     wait_for("the first to end", lambda: lab.lines("saved"))
     equal(agent.end(), 0)
+    equal(set(lab.lines("saved")), {"0", "1"}, "trials that saved")
     equal([t["state"] for t in lab.json("trials")], ["queued", "queued"])
     os.unlink(lab.path("hold"))
     agent = lab.agent(endpoint, "b", "--slots", "2")
