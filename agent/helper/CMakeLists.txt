@@ -22,9 +22,14 @@ endif()
 # wherever the program is copied. Its flags are its own, since it is loaded into programs
 # of any kind. Each segment is a mapping and a page fault in every program, so it has two
 # and not five. Where the compiler makes no 32 bits, those programs get an empty file.
+#
+# Some programs, such as Go's, are loaded dynamically but link no libc, and the loader ends them
+# if a symbol is missing. So all symbols are made weak, also those that the compiler has added,
+# and `-z defs` fails the build if one is still required.
 include(Embed)
-set(flush_flags -O2 -Wall -Wextra -fPIC -shared -nostdlib -ffreestanding -fno-stack-protector
-  -fno-asynchronous-unwind-tables -Wl,-z,noexecstack -Wl,--build-id=none
+set(flush_flags -O2 -Wall -Wextra -fPIC -nostdlib -ffreestanding -fno-stack-protector
+  -fno-asynchronous-unwind-tables)
+set(flush_link_flags -shared -nostdlib -Wl,-z,defs -Wl,-z,noexecstack -Wl,--build-id=none
   -Wl,-z,noseparate-code -Wl,-z,norelro -s)
 set(flush_files)
 foreach(bits 64 32)
@@ -38,13 +43,15 @@ foreach(bits 64 32)
     list(APPEND sources "${CMAKE_CURRENT_SOURCE_DIR}/writes.c")
   endif()
   execute_process(
-    COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -o "${file}" ${sources}
+    COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -r -o "${file}.o" ${sources}
     RESULT_VARIABLE failed OUTPUT_QUIET ERROR_QUIET)
   if(failed AND bits EQUAL 32)
     add_custom_command(OUTPUT "${file}" COMMAND "${CMAKE_COMMAND}" -E touch "${file}")
   else()
     add_custom_command(OUTPUT "${file}"
-      COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -o "${file}" ${sources}
+      COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -r -o "${file}.o" ${sources}
+      COMMAND "${CMAKE_OBJCOPY}" --weaken "${file}.o"
+      COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_link_flags} -o "${file}" "${file}.o"
       DEPENDS ${sources} writes.h VERBATIM)
   endif()
   list(APPEND flush_files "${file}")

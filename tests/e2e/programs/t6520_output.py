@@ -3,6 +3,7 @@
 
 import os
 import re
+import subprocess
 
 from lab import equal, grid, main, wait_for
 
@@ -130,6 +131,26 @@ def flushing_is_the_users(lab):
     equal(got[2:], ["PYTHONUNBUFFERED=", "nothing", "value=1"])
 
 
+WITHOUT_LIBC = """
+void _start(void)
+{
+#ifdef __aarch64__
+    __asm__ volatile("mov x0, 0; mov x8, 93; svc 0");
+#else
+    __asm__ volatile("syscall" : : "a"(60), "D"(0));
+#endif
+}
+"""
+
+
+def program_without_libc(lab):
+    """The dynamic loader starts it, as it does W&B's service and git-lfs."""
+    subprocess.run(["cc", "-nostdlib", "-fPIE", "-pie", "-o", lab.path("service"),
+                    lab.write("service.c", WITHOUT_LIBC)], check=True)
+    lab.winnow("run", lab.write("s.yaml", grid("s", 1, 1, "./service && echo value=1")))
+    equal(lab.winnow("logs", "s/0").out, "value=1\n")
+
+
 # "At exit" means the last 2 % of the run time. To stay within that on a busy machine, the program
 # runs for 16 s and skips the interpreter's shutdown.
 HELD_BACK = """
@@ -182,4 +203,4 @@ def many_names_first(lab):
 
 main(line_by_line, flushing_is_the_users, held_back, one_line_for_hours, unclear_numbers,
      objective_in_a_sentence, many_names_first, flood, long_lines_and_garbage, whole_lines,
-     many_that_never_stop)
+     many_that_never_stop, program_without_libc)
