@@ -52,6 +52,13 @@ static char *real_or_same(const char *path)
     return fsx_real_path(path, &real, NULL) == ERR_OK ? real : mem_strdup(path);
 }
 
+/* The project as its user knows it. A copy is made from a snapshot in the cache. */
+static char *users_top(const struct trial *trial)
+{
+    return real_or_same(trial->project != NULL ? trial->sweep->root
+                                               : trial->prepared->root);
+}
+
 /* ---- watching ---- */
 
 void shared_files_begin(struct trial *trial)
@@ -79,7 +86,7 @@ bool shared_files_end(struct trial *trial, struct trial_writes *writes)
 
 static void read_shared(const struct trial *trial, struct trial_writes *writes)
 {
-    AUTO_FREE char *project = real_or_same(trial->prepared->directory);
+    AUTO_FREE char *project = users_top(trial);
     const struct write_scope scope = {
         project,
         { trial->agent->work_dir, trial->checkpoint_dir,
@@ -176,8 +183,7 @@ remedy(const struct trial *trial, const char *name, const char *given, const cha
 static void
 warn_of_collision(struct trial *trial, const char *path, const struct write_log *log)
 {
-    AUTO_FREE char *top = real_or_same(trial->project != NULL ? trial->sweep->root
-                                                              : trial->prepared->root);
+    AUTO_FREE char *top = users_top(trial);
     AUTO_FREE char *real = path[0] == '/' ? mem_strdup(path) : fsx_path_join(top, path);
     const char *given = real;
     for (size_t i = 0; i < log->files.len; i++) {

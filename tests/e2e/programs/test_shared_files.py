@@ -5,6 +5,7 @@ import glob
 import os
 import re
 import shlex
+import subprocess
 
 from lab import Lab, equal, main
 
@@ -39,6 +40,17 @@ def test_collisions(lab: Lab) -> None:
             (f"cd {out}; echo $1 >>rows.csv; echo $1 | tee $1.pt .cache/x", "", 0),
             (f"sleep 0.02; echo same >{out}/classes.txt", alone, 0)):
         equal(run(lab, script, keys).count("was overwritten"), warnings, script + keys)
+
+
+def test_cache_that_also_holds_the_snapshot(lab: Lab) -> None:
+    lab.env["HOME"] = lab.path("user")
+    for cache in ("", lab.path("user/caches")):
+        lab.env["XDG_CACHE_HOME"] = cache
+        hub = (cache or lab.path("user/.cache")) + "/hub"
+        said = run(lab, f"mkdir -p {hub}; echo $1 >{hub}/index", "project: {freeze: true}")
+        assert "overwritten" not in said, said
+        assert glob.glob(hub + "/../winnow/projects/*")
+    subprocess.run(["chmod", "-R", "u+w", lab.path("user")], check=True)
 
 
 def test_advice_for_a_sibling(lab: Lab) -> None:
@@ -79,5 +91,5 @@ test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my da
     equal(os.listdir(lab.path("b")), ["m.pt"])
 
 
-main(test_collisions, test_advice_for_a_sibling, test_large_file_is_not_truncated_through_its_link,
-     test_prepared_data)
+main(test_collisions, test_cache_that_also_holds_the_snapshot, test_advice_for_a_sibling,
+     test_large_file_is_not_truncated_through_its_link, test_prepared_data)
