@@ -130,7 +130,8 @@ static bool is_trials(const struct gpus *gpus, const char *entry)
     return (str_starts(s, STR_LIT("WINNOW_")) && !str_starts(s, STR_LIT("WINNOW_EXE=")))
            || str_starts(s, STR_LIT("MLFLOW_")) || gpus_is_variable(gpus, entry)
            || trial_env_is_threads(entry) || str_starts(s, STR_LIT("WANDB_SWEEP_"))
-           || str_starts(s, STR_LIT("PYTHONUNBUFFERED="));
+           || str_starts(s, STR_LIT("PYTHONUNBUFFERED="))
+           || trial_env_is_no_proxy(entry);
 }
 
 /* `--env NAME` takes the value from the client, which has all of them. */

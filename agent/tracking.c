@@ -360,7 +360,7 @@ enum err_code tracking_open(struct agent *agent, struct err *err)
     tracking->agent = agent;
     tracking->secret = run_id_from_bytes(random);
     struct http_config config = { .loop = agent->loop,
-                                  .listen = "127.0.0.1:0",
+                                  .listen = TRACKING_HOST ":0",
                                   .cb = { .begin = begin, .handle = handle },
                                   .ctx = tracking };
     enum err_code code = http_server_create(&config, &tracking->server, err);

@@ -12,6 +12,8 @@
 #include "base/err.h"
 #include "core/ids.h"
 
+#define TRACKING_HOST "127.0.0.1"
+
 struct agent;
 struct tracking;
 struct Winnow__Reply;

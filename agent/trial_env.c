@@ -15,6 +15,7 @@
 #include "agent/helper/writes.h"
 #include "agent/internal.h"
 #include "agent/prepare/environment.h"
+#include "agent/tracking.h"
 #include "base/ascii.h"
 #include "base/limits.h"
 #include "base/mem.h"
@@ -186,6 +187,42 @@ add_flushing(struct trial_env *env, const struct flushing *said, const char *lib
     }
 }
 
+/* The value of the first of these variables that is not empty; NULL: there is none. */
+static const char *first_value(const char *const *entries, const char *names)
+{
+    struct str rest = str_from(names);
+    for (struct str name; str_split_next(&rest, ' ', &name);) {
+        for (size_t i = 0; entries[i] != NULL; i++) {
+            const char *entry = entries[i];
+            if (strncmp(entry, name.ptr, name.len) == 0 && entry[name.len] == '='
+                && entry[name.len + 1] != '\0') {
+                return entry + name.len + 1;
+            }
+        }
+    }
+    return NULL;
+}
+
+/* HTTP clients send even loopback requests to a proxy, which cannot reach the agent's
+ * tracking server. They differ in the spelling that they prefer, so both keep the
+ * user's hosts. "*" must stand alone. */
+static void add_no_proxy(struct trial_env *env, const char *const *entries)
+{
+    const char *const names[] = { "no_proxy", "NO_PROXY" };
+    const char *const hosts[] = { first_value(entries, "no_proxy NO_PROXY"),
+                                  first_value(entries, "NO_PROXY no_proxy") };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        bool has_all = strcmp(text_or(hosts[i], ""), "*") == 0;
+        add_behind(env, names[i], hosts[i], ",", has_all ? NULL : TRACKING_HOST);
+    }
+}
+
+bool trial_env_is_no_proxy(const char *entry)
+{
+    return text_has_head(entry, "no_proxy", '=')
+           || text_has_head(entry, "NO_PROXY", '=');
+}
+
 void trial_env_init(struct trial_env *env, const struct trial_env_config *config)
 {
     *env = (struct trial_env){ .gpus = config->gpus,
@@ -193,6 +230,10 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
     strbuf_init(&env->block, (size_t)PAYLOAD_MAX);
     const char *path = "/usr/local/bin:/usr/bin:/bin";
     struct flushing flushing = { .preload = NULL };
+    bool avoids_proxy =
+        env->has_tracking && first_value(config->environ, "MLFLOW_TRACKING_URI") == NULL
+        && first_value(config->environ, "http_proxy HTTP_PROXY all_proxy ALL_PROXY")
+               != NULL;
     for (size_t i = 0; config->environ[i] != NULL; i++) {
         const char *entry = config->environ[i];
         if (is_job_threads(entry, config->job_threads)) {
@@ -205,7 +246,8 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
             path = entry + strlen("PATH=");
         }
         env->threads_said |= threads_said_by(entry);
-        bool is_added_to = flushing_read(&flushing, entry);
+        bool is_added_to = flushing_read(&flushing, entry)
+                           || (avoids_proxy && trial_env_is_no_proxy(entry));
         if (env_describes_rank(entry)) {
             env_texts_add(&env->rank, entry);
         } else if (!is_added_to && !env_is_replaced(entry, config->gpus)) {
@@ -234,6 +276,9 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
     if (env->has_tracking) {
         env_add(&env->block, &env->len, "MLFLOW_TRACKING_URI", config->tracking_url);
         env_add(&env->block, &env->len, "MLFLOW_EXPERIMENT_ID", "0");
+    }
+    if (avoids_proxy) {
+        add_no_proxy(env, config->environ);
     }
     add_flushing(env, &flushing, config->flush_library);
 }

@@ -55,6 +55,8 @@ void trial_env_fini(struct trial_env *env);
 
 /* True for a NAME=VALUE that says how many threads a program should use. */
 bool trial_env_is_threads(const char *entry);
+/* True for one that lists the hosts that are reached without a proxy. */
+bool trial_env_is_no_proxy(const char *entry);
 
 /* One trial's part. */
 struct trial_words {

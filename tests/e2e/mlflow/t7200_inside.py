@@ -7,7 +7,7 @@ import json
 import os
 import sys
 
-from lab import equal, main, repo, wait_for
+from lab import equal, grid, main, repo, wait_for
 from mlflow_http import Client
 
 POINTS = 2000
@@ -178,5 +178,22 @@ search: {sampler: grid}
           [({"first": "FAILED", "last": "FAILED"}, "failed")])
 
 
+def not_through_a_proxy(lab):
+    """The user's own exceptions stay, under both names."""
+    script = "echo $no_proxy/$NO_PROXY; echo value=1"
+    lab.env = {k: v for k, v in lab.env.items() if not k.lower().endswith("_proxy")}
+    proxy = {"http_proxy": "http://proxy.invalid"}
+    for variables, expected in (
+            ({}, "/"),
+            ({"NO_PROXY": "a"}, "/a"),
+            (proxy, "127.0.0.1/127.0.0.1"),
+            ({"ALL_PROXY": "socks5://proxy.invalid", "NO_PROXY": "a"}, "a,127.0.0.1/a,127.0.0.1"),
+            ({**proxy, "no_proxy": "a", "NO_PROXY": "b"}, "a,127.0.0.1/b,127.0.0.1"),
+            ({**proxy, "no_proxy": "*"}, "*/*")):
+        path = lab.write("s.yaml", grid("s", 1, 1, "set -f; " + script))
+        lab.winnow("run", "--new", path, "--http", "none", env=variables)
+        equal(lab.winnow("logs", "last/0").out.splitlines()[0], expected, str(variables))
+
+
 if __name__ == "__main__":
-    main(goes_on_alone, reads_back, ended_as_failed)
+    main(goes_on_alone, reads_back, ended_as_failed, not_through_a_proxy)
