@@ -178,6 +178,7 @@ def squeue(site, words):
         state = states.get(job["state"]) or ("FAILED" if job.get("status") else "COMPLETED")
         visible = job["cluster"] == last(got.clusters) and (got.all or not job["hidden"])
         if visible and (job["state"] in states or got.states):
+            state = job.get("shown", state)
             line = last(got.format).replace("%j", job["name"]).replace("%T", state)
             print(line.replace("%i", str(job["id"])).replace("%r", job["why"] or "None"))
 
@@ -232,7 +233,8 @@ def qstat(site, words):
         jobs.append(job)
         if job:
             print(f"Job Id: {job['id']}.pbs\n    Job_Name = {job['name']}")
-            print("    job_state =", {"waits": "Q", "runs": "R", "ended": "F"}[job["state"]])
+            state = {"waits": "Q", "runs": "R", "ended": "F"}[job["state"]]
+            print("    job_state =", job.get("shown", state))
             if job["state"] == "ended":
                 print("    Exit_status =", job.get("status", 0))
             comment = "    comment = " + (job["why"] or "Job run on (n1:ncpus=1)")
@@ -293,8 +295,9 @@ def bjobs(site, words):
         fail("No job found", 255)
     for job in jobs:
         ended = "EXIT" if job.get("status") else "DONE"
+        state = {"waits": "PEND", "runs": "RUN"}.get(job["state"], ended)
         row = {"job_name": job["name"], "jobid": str(job["id"]), "exit_reason": "-",
-               "stat": {"waits": "PEND", "runs": "RUN"}.get(job["state"], ended),
+               "stat": job.get("shown", state),
                "exit_code": str(job.get("status") or "-"), "pend_reason": job["why"] or "-"}
         print("|".join(row[field] for field in fields))
 

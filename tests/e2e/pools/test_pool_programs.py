@@ -212,6 +212,51 @@ def batch_details(kind, rename, variable, limits):
     return test
 
 
+# The final states of each batch system, and others, of which the last one does not exist.
+STATES = [
+    ("slurm", "BOOT_FAIL CANCELLED COMPLETED DEADLINE FAILED NODE_FAIL OUT_OF_MEMORY PREEMPTED "
+              "TIMEOUT", "REQUEUE_HOLD SPECIAL_EXIT COMPLETING EXPEDITING FUTURE"),
+    ("pbs", "F X C", "H M E Z"),
+    ("lsf", "DONE EXIT ZOMBI", "PSUSP UNKWN FUTURE"),
+]
+
+
+def only_final_states_end_a_job(lab: Lab) -> None:
+    pool = Pool(lab, "slurm")
+    for number, (kind, final, others) in enumerate(STATES, 1):
+        pool.program = repo("packaging", "pools", kind)
+        pool.ask(number)
+        for state in final.split() + others.split():
+            pool.site.change(number, shown=state)
+            equal(pool.look(number)[number][0] == "ended", state in final.split(), (kind, state))
+        pool.back(number)
+        equal(pool.site.job(number)["state"], "ended", f"{kind} cancels it")
+
+
+# The queues of Grid Engine and HTCondor, with one job in the state $STATE.
+QUEUE = r"""#!/bin/sh
+case ${0##*/} in
+qstat) printf '%s\n' "5 0.5 w me $STATE" "  Full jobname: winnow-0123abcd-1" ;;
+condor_q) echo "winnow-0123abcd-1 5 $STATE undefined" ;;
+*) echo "${0##*/}" >>../cancelled ;;
+esac
+"""
+
+
+def states_of_grid_engine_and_htcondor(lab: Lab) -> None:
+    pool = Pool(lab, "sge")
+    for name in ("qstat", "qdel", "condor_q", "condor_rm"):
+        os.chmod(lab.write("queue/" + name, QUEUE), 0o755)
+    pool.env["PATH"] = lab.path("queue") + ":" + lab.env["PATH"]
+    for kind, state, expected in (("sge", "x", "runs"), ("htcondor", "3", "ended"),
+                                  ("htcondor", "4", "ended"), ("htcondor", "8", "waits")):
+        lab.write(f"it's a folder/.winnow/jobs/{NAME % 1}.events", "000 (005.000.000) submitted\n")
+        pool.program = repo("packaging", "pools", kind)
+        equal(pool.look(1, STATE=state)[1][0], expected, (kind, state))
+        pool.call("back", NAME % 1, STATE=state)
+    equal(lab.lines("cancelled"), ["qdel", "condor_rm"])
+
+
 def slurm_finds_jobs(lab):
     """In hidden partitions, on other clusters, and by name if `ask` was interrupted."""
     pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
@@ -544,6 +589,7 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
          ("qsub: Maximum number of jobs for user a already in complex", 75),
          ("qsub: Job violates queue and/or server resource limits", 1)]),
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
+     only_final_states_end_a_job, states_of_grid_engine_and_htcondor,
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
      lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, job_steps,
      kubernetes, ssh, conformance, programs_know_their_arguments, grid_engine_and_htcondor_requests)

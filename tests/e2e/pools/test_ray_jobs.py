@@ -50,6 +50,9 @@ def life_of_a_job(lab):
     assert said.startswith('a\\b\t"c"\nd\nagent '), said
     job.update(status="FAILED", error_type="JOB_SUPERVISOR_ACTOR_START_TIMEOUT")
     equal((pool("look", "unknown", "j"), JOBS["j"]["status"]), ("j\twaits\tj\t\n", "PENDING"))
+    for status, state in ("FUTURE", "waits"), ("SUCCEEDED", "ended"), ("FAILED", "ended"):
+        JOBS["j"]["status"] = status
+        equal(pool("look", "j").split("\t")[1], state, status)
     pool("back", "unknown", "j")
     equal(pool("look", "j"), 'j\tended\tj\tit said "bye"\n')
 
