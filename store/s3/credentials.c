@@ -175,13 +175,13 @@ struct unsupported {
 
 /* The AWS tools prefer these to the credentials file … */
 static const struct unsupported roles[] = {
-    { "AWS_WEB_IDENTITY_TOKEN_FILE", "web identity" },
     { "web_identity_token_file", "web identity" },
     { "role_arn", "role assumption" },
     { NULL, NULL },
 };
 /* … and these, but a credential_process beside them is there for tools like ours. */
-static const struct unsupported single_sign_on[] = {
+static const struct unsupported unless_process[] = {
+    { "AWS_WEB_IDENTITY_TOKEN_FILE", "web identity" },
     { "sso_account_id", "SSO" },
     { "sso_role_name", "SSO" },
     { NULL, NULL },
@@ -195,19 +195,38 @@ static const struct unsupported last_resorts[] = {
     { NULL, NULL },
 };
 
+static bool is_variable(const struct unsupported *source)
+{
+    return source->name[0] == 'A';
+}
+
+/* With --profile, the AWS CLI ignores the variables of a web identity, and needs that
+ * profile to exist. Without it, AWS_PROFILE would lead back to the credential_process.
+ */
+static enum err_code refuse_source(const struct unsupported *source,
+                                   const struct aws_profile *profile,
+                                   struct err *err)
+{
+    AUTO_FREE char *command =
+        is_variable(source)
+            ? mem_strdup("env -u AWS_PROFILE aws configure export-credentials")
+            : mem_printf("aws configure export-credentials --profile %.40s",
+                         profile->name);
+    return err_set(err, ERR_DENIED,
+                   "%s (%s) is not supported: set AWS_PROFILE to another profile with "
+                   "credential_process = %s",
+                   source->what, source->name, command);
+}
+
 static enum err_code refuse_any(const struct unsupported *sources,
                                 const struct aws_profile *profile,
                                 struct err *err)
 {
     for (const struct unsupported *at = sources; at->name != NULL; at++) {
-        if ((at->name[0] == 'A' ? environ_nonempty(at->name)
-                                : aws_profile_get(profile, at->name))
+        if ((is_variable(at) ? environ_nonempty(at->name)
+                             : aws_profile_get(profile, at->name))
             != NULL) {
-            return err_set(err, ERR_DENIED,
-                           "%s (%s) is not supported: use another profile with "
-                           "credential_process = aws configure export-credentials "
-                           "--profile %.40s",
-                           at->what, at->name, profile->name);
+            return refuse_source(at, profile, err);
         }
     }
     return ERR_OK;
@@ -222,7 +241,7 @@ enum err_code aws_credentials_update(struct aws_credentials *credentials,
         return from_environment(credentials, err);
     }
     if (refuse_any(roles, profile, err) != ERR_OK
-        || (!has_process && refuse_any(single_sign_on, profile, err) != ERR_OK)) {
+        || (!has_process && refuse_any(unless_process, profile, err) != ERR_OK)) {
         return ERR_DENIED;
     }
     if (aws_section_get(profile->credentials, "aws_access_key_id") != NULL) {

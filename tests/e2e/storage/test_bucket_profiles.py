@@ -8,7 +8,7 @@ import os
 import shutil
 import unittest.mock
 
-from lab import equal, main, wait_for
+from lab import Lab, equal, main, wait_for
 from s3_server import SECRET, Server
 
 try:
@@ -97,6 +97,18 @@ UNSUPPORTED = [
     (DEFAULT + "login_session = s\n", "", {}, "aws login"),
     (DEFAULT, "", {"AWS_CONTAINER_CREDENTIALS_FULL_URI": "WRONG"}, "a container's role"),
 ]
+# Sources that the AWS CLI resolves: (config, variables, the arguments that it needs)
+ADVISED = [
+    ("", {"AWS_WEB_IDENTITY_TOKEN_FILE": "t"}, ""),
+    ("", {"AWS_CONTAINER_CREDENTIALS_FULL_URI": "WRONG"}, ""),
+    ("[default]\nweb_identity_token_file = t\n", {}, " --profile default"),
+    ("[default]\nrole_arn = arn\n", {"AWS_WEB_IDENTITY_TOKEN_FILE": "t"}, " --profile default"),
+]
+# Like the real one, it must not be led back to the profile that runs it.
+AWS_CLI = """#!/bin/sh
+case "$*" in *--profile*) ;; *) test -z "$AWS_PROFILE" || exit ;; esac
+test "$*" = "configure export-credentials$ARGUMENTS" && cat "$HOME/my keys.json"
+"""
 
 
 def serve(lab):
@@ -185,6 +197,21 @@ def errors(lab):
             raise AssertionError(f"botocore finds {resolved} in {case}")
 
 
+def advice(lab: Lab) -> None:
+    """The credential_process of an error message works as it is printed."""
+    server = serve(lab)
+    empty_home(lab)
+    os.chmod(lab.write("bin/aws", AWS_CLI), 0o755)
+    lab.env["PATH"] = lab.path("bin") + ":" + lab.env["PATH"]
+    for config, variables, arguments in ADVISED:
+        variables = configure(lab, server, config, "", {**variables, "AWS_ENDPOINT_URL": "URL"})
+        shutil.rmtree(os.path.join(lab.home, "bucket"), ignore_errors=True)
+        error = lab.winnow("offload", "s3://lab/x", env=variables, status=None).err
+        line = error[error.index("credential_process = "):].splitlines()[0]
+        configure(lab, server, f"{config}[profile lab]\n{line}\n", "", {})
+        signed_as(lab, server, {**variables, **LAB, "ARGUMENTS": arguments}, "P p")
+
+
 def renewal(lab):
     """A coordinator outlives its credentials."""
     server = serve(lab)
@@ -213,4 +240,4 @@ def renewal(lab):
     assert "bucket_away" not in coordinator.err(), coordinator.err()
 
 
-main(precedence, errors, renewal)
+main(precedence, errors, advice, renewal)
