@@ -16,6 +16,7 @@ void notice_destroy(struct notice *notice)
 
 void notice_queue_init(struct notice_queue *queue)
 {
+    *queue = (struct notice_queue){ .is_closed = false };
     list_init(&queue->waiting);
     map_u64_init(&queue->best_told);
 }
@@ -89,12 +90,42 @@ static void note_best(struct notice_queue *queue, uint64_t key, struct mono now)
     map_u64_set(&queue->best_told, key, mem_dup(&now, sizeof now));
 }
 
-struct notice *
-notice_queue_take(struct notice_queue *queue, struct mono now, bool at_once)
+void notice_queue_close(struct notice_queue *queue, struct mono now)
+{
+    queue->is_closed = true;
+    queue->closed_at = now;
+}
+
+int64_t notice_queue_timeout_ms(const struct notice_queue *queue,
+                                const struct notice *notice,
+                                struct mono now)
+{
+    if (!queue->is_closed) {
+        return NOTICE_TIMEOUT_MS;
+    }
+    int64_t wait_ms = notice->retry_at.ns != 0 ? NOTICE_CLOSING_RETRY_MS : 0;
+    int64_t left_ms = wait_ms + NOTICE_CLOSING_MS - mono_diff_ms(now, queue->closed_at);
+    return left_ms < NOTICE_CLOSING_MS ? left_ms : NOTICE_CLOSING_MS;
+}
+
+/* False: the queue is closed, and has no time left for this notice. */
+static bool next_attempt(const struct notice_queue *queue,
+                         const struct notice *notice,
+                         struct mono now,
+                         struct mono *at_out)
+{
+    *at_out = queue->is_closed ? notice->retry_at : notice->due;
+    return !queue->is_closed
+           || (mono_diff_ms(*at_out, queue->closed_at) <= NOTICE_CLOSING_RETRY_MS
+               && notice_queue_timeout_ms(queue, notice, now) > 0);
+}
+
+struct notice *notice_queue_take(struct notice_queue *queue, struct mono now)
 {
     LIST_FOREACH (node, &queue->waiting) {
         struct notice *notice = notice_of(node);
-        if (at_once || !mono_before(now, notice->due)) {
+        struct mono at;
+        if (next_attempt(queue, notice, now, &at) && !mono_before(now, at)) {
             list_remove(&queue->waiting, node);
             if (notice->event == NOTIFY_BEST) {
                 note_best(queue, key_of(notice), now);
@@ -107,27 +138,34 @@ notice_queue_take(struct notice_queue *queue, struct mono now, bool at_once)
 
 bool notice_queue_again(struct notice_queue *queue,
                         struct notice *notice,
+                        int64_t retry_after_ms,
                         struct mono now)
 {
     int64_t wait_ms = NOTICE_BACKOFF_MS;
-    if (++notice->tries >= NOTICE_TRIES_MAX) {
+    bool is_requested = retry_after_ms > 0;
+    if (++notice->tries >= NOTICE_TRIES_MAX || (queue->is_closed && !is_requested)) {
         return false;
     }
     for (unsigned i = 1; i < notice->tries; i++) {
         wait_ms *= 4;
     }
-    notice->due = mono_add_ms(now, wait_ms);
+    notice->due = mono_add_ms(now, wait_ms > retry_after_ms ? wait_ms : retry_after_ms);
+    notice->retry_at =
+        is_requested ? mono_add_ms(now, retry_after_ms) : (struct mono){ 0 };
     list_add_tail(&queue->waiting, &notice->node);
     return true;
 }
 
-bool notice_queue_due(const struct notice_queue *queue, struct mono *at_out)
+bool notice_queue_due(const struct notice_queue *queue,
+                      struct mono now,
+                      struct mono *at_out)
 {
     bool any = false;
     LIST_FOREACH (node, &queue->waiting) {
-        const struct notice *notice = notice_of(node);
-        if (!any || mono_before(notice->due, *at_out)) {
-            *at_out = notice->due;
+        struct mono at;
+        if (next_attempt(queue, notice_of(node), now, &at)
+            && (!any || mono_before(at, *at_out))) {
+            *at_out = at;
             any = true;
         }
     }

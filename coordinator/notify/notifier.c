@@ -9,9 +9,6 @@
 #include "base/sys/clock.h"
 #include "base/sys/mpsc.h"
 
-/* One delivery, and all that are tried after notifier_close. */
-#define LIMIT_MS 10000
-#define LAST_MS  5000
 /* One notice is out at a time. */
 #define QUEUE_CAP 2
 
@@ -19,6 +16,7 @@
 struct delivery {
     struct notice *notice;
     int64_t limit_ms;
+    int64_t retry_after_ms;
     enum err_code code;
     struct err err;
 };
@@ -34,8 +32,6 @@ struct notifier {
     struct mpsc *jobs, *results;
     uv_async_t async;
     uv_timer_t timer;
-    bool closing;
-    struct mono last; /* … until then */
     unsigned handles_open;
     void (*closed)(void *ctx);
     void *closed_ctx;
@@ -49,8 +45,9 @@ static void deliver_all(void *arg)
     void *item = NULL;
     while (mpsc_pop_all(notifier->jobs, &item, 1) == 1) {
         struct delivery *delivery = item;
-        delivery->code = notice_send(delivery->notice, notifier->config.home,
-                                     delivery->limit_ms, &delivery->err);
+        delivery->code =
+            notice_send(delivery->notice, notifier->config.home, delivery->limit_ms,
+                        &delivery->retry_after_ms, &delivery->err);
         const struct notice *notice = delivery->notice;
         if (delivery->code == ERR_OK && notice->on_delivered != NULL) {
             notice->on_delivered(notice->ctx, notice->receipt);
@@ -180,17 +177,15 @@ static void pump(struct notifier *notifier)
     if (notifier->out) {
         return;
     }
-    int64_t left_ms = notifier->closing ? mono_diff_ms(notifier->last, now) : LIMIT_MS;
-    struct notice *notice =
-        left_ms > 0 ? notice_queue_take(&notifier->queue, now, notifier->closing)
-                    : NULL;
+    struct notice *notice = notice_queue_take(&notifier->queue, now);
     if (notice != NULL) {
-        send_out(notifier, notice, left_ms);
-    } else if (notifier->closing) {
-        end_thread(notifier);
-    } else if (notice_queue_due(&notifier->queue, &due)) {
+        send_out(notifier, notice,
+                 notice_queue_timeout_ms(&notifier->queue, notice, now));
+    } else if (notice_queue_due(&notifier->queue, now, &due)) {
         int64_t ms = mono_until_ms(due, now);
         uv_timer_start(&notifier->timer, on_timer, ms > 0 ? (uint64_t)ms : 1, 0);
+    } else if (notifier->queue.is_closed) {
+        end_thread(notifier);
     }
 }
 
@@ -211,8 +206,8 @@ static void on_delivered(uv_async_t *async)
         failure_note(notifier, notice, target, delivery->err.msg);
     }
     bool again = delivery->code != ERR_OK && delivery->code != ERR_INVALID
-                 && !notifier->closing
-                 && notice_queue_again(&notifier->queue, notice, clock_mono());
+                 && notice_queue_again(&notifier->queue, notice,
+                                       delivery->retry_after_ms, clock_mono());
     if (!again) {
         notice_destroy(notice);
     }
@@ -259,8 +254,7 @@ void notifier_add_json(struct notifier *notifier, const json_t *from, struct str
 
 void notifier_close(struct notifier *notifier, void (*closed)(void *ctx), void *ctx)
 {
-    notifier->closing = true;
-    notifier->last = mono_add_ms(clock_mono(), LAST_MS);
+    notice_queue_close(&notifier->queue, clock_mono());
     notifier->closed = closed;
     notifier->closed_ctx = ctx;
     uv_timer_stop(&notifier->timer);

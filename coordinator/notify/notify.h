@@ -21,6 +21,12 @@
  * fourfold, so the last attempt comes after eleven minutes. */
 #define NOTICE_TRIES_MAX  6u
 #define NOTICE_BACKOFF_MS 2000
+/* Timeout of one attempt. */
+#define NOTICE_TIMEOUT_MS 10000
+/* The last attempts of a closed queue share this time. */
+#define NOTICE_CLOSING_MS 5000
+/* A closed queue also waits this long for the retries that servers have requested. */
+#define NOTICE_CLOSING_RETRY_MS 30000
 
 /* One notification for one command or URL; free it with notice_destroy. */
 struct notice {
@@ -35,6 +41,7 @@ struct notice {
     size_t shell_len;    /* … see base/sys/shell_state.h */
     unsigned tries;      /* that failed */
     struct mono due;
+    struct mono retry_at; /* as the server requested; zero: it did not */
     /* Called after a successful delivery, on the thread that made it; may be NULL. */
     void (*on_delivered)(const void *ctx, json_t *receipt);
     const void *ctx;
@@ -45,6 +52,8 @@ void notice_destroy(struct notice *notice);
 struct notice_queue {
     struct list waiting;
     struct map_u64 best_told; /* sweep << 32 | rule → when a best trial was last sent */
+    bool is_closed;
+    struct mono closed_at;
 };
 void notice_queue_init(struct notice_queue *queue);
 void notice_queue_fini(struct notice_queue *queue);
@@ -53,25 +62,34 @@ void notice_queue_fini(struct notice_queue *queue);
 bool notice_queue_add(struct notice_queue *queue,
                       struct notice *notice,
                       struct mono now) MUST_USE;
-/* The next one that is due; NULL: none. at_once: whatever its time. */
-struct notice *
-notice_queue_take(struct notice_queue *queue, struct mono now, bool at_once) MUST_USE;
+/* From now on, notices wait and are retried only at a server's request. */
+void notice_queue_close(struct notice_queue *queue, struct mono now);
+/* The next one that is due; NULL: none. */
+struct notice *notice_queue_take(struct notice_queue *queue, struct mono now) MUST_USE;
+/* The time that an attempt may take; positive for a notice that was taken at `now`. */
+int64_t notice_queue_timeout_ms(const struct notice_queue *queue,
+                                const struct notice *notice,
+                                struct mono now);
 /* It could not be delivered: takes it back until its next try; false: that was the
- * last, and it stays the caller's. */
+ * last, and it stays the caller's. `retry_after_ms` is from webhook_post. */
 bool notice_queue_again(struct notice_queue *queue,
                         struct notice *notice,
+                        int64_t retry_after_ms,
                         struct mono now) MUST_USE;
 /* When something is due; false: nothing waits. */
-bool notice_queue_due(const struct notice_queue *queue, struct mono *at_out);
+bool notice_queue_due(const struct notice_queue *queue,
+                      struct mono now,
+                      struct mono *at_out);
 
 /* ---- notice_send.c: sends one notification to a command or a URL. Blocking. */
 
 /* The command gets the notice's JSON as its input, each member of it as WINNOW_NAME,
  * and the home as WINNOW_HOME; the URL gets the JSON as a POST. ERR_INVALID: another
- * try would come to the same. */
+ * try would come to the same. `retry_after_ms`: see webhook_post. */
 enum err_code notice_send(const struct notice *notice,
                           const char *home,
                           int64_t limit_ms,
+                          int64_t *retry_after_ms,
                           struct err *err) MUST_USE;
 
 /* Expands $NAME and ${NAME} from the environment of this process. */
@@ -110,7 +128,7 @@ json_t *notifier_failures(const struct notifier *notifier);
 /* What could not be delivered of that sweep last: [{"to", "error"}]; NULL: nothing. */
 json_t *notifier_troubles(const struct notifier *notifier, uint32_t sweep) MUST_USE;
 
-/* Tries once more what still waits, for a few seconds, then ends the thread, frees the
+/* Makes the last attempts (see notice_queue_close), then ends the thread, frees the
  * notifier and calls closed from the loop, never from inside this call. */
 void notifier_close(struct notifier *notifier, void (*closed)(void *ctx), void *ctx);
 
@@ -125,15 +143,16 @@ void notifier_thread_add(struct notifier_thread *self, struct notice *notice);
 /* Waits for notifier_close. */
 void notifier_thread_destroy(struct notifier_thread *self);
 
-/* ---- webhook.c: posts JSON to a URL. Blocking. */
+/* ---- webhook.c: posts a chat_payload to a URL. Blocking. */
 
 /* Only http and https, also after redirects; the response body is discarded.
  * `extra_headers` is NULL or ends in NULL. ERR_INVALID: a retry would fail in the same
- * way. */
+ * way. *retry_after_ms is set only if the server requests a delay before the retry. */
 enum err_code webhook_post(const char *url,
-                           const char *json,
+                           const char *payload,
                            const char *const *extra_headers,
                            int64_t limit_ms,
+                           int64_t *retry_after_ms,
                            struct err *err) MUST_USE;
 
 #endif

@@ -3,8 +3,14 @@
 #include "coordinator/notify/notify.h"
 
 #include "base/sys/libcurl.h"
+#include "core/notify/notify.h"
 
 #define REDIRECTS_MAX 3L
+/* For status 429 without Retry-After. ntfy, which sends none, allows a request every
+ * five seconds. */
+#define RETRY_AFTER_S_DEFAULT 5
+/* Keeps an absurd value from overflowing a time. */
+#define RETRY_AFTER_S_MAX 86400
 
 /* Gives it as taken. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): libcurl's type */
@@ -15,10 +21,22 @@ static size_t drop(char *data, size_t size, size_t len, void *ctx)
     return size * len;
 }
 
+/* 0: the server requests no delay. libcurl converts a date to seconds from now. */
+static int64_t retry_after_s(const struct libcurl *lib, CURL *curl, long status)
+{
+    curl_off_t seconds = 0;
+    lib->get(curl, CURLINFO_RETRY_AFTER, &seconds);
+    if (seconds <= 0) {
+        return status == 429 ? RETRY_AFTER_S_DEFAULT : 0;
+    }
+    return seconds < RETRY_AFTER_S_MAX ? seconds : RETRY_AFTER_S_MAX;
+}
+
 static enum err_code judge(const struct libcurl *lib,
                            CURL *curl,
                            CURLcode done,
                            const char *words,
+                           int64_t *retry_after_ms,
                            struct err *err)
 {
     long status = 0;
@@ -33,14 +51,23 @@ static enum err_code judge(const struct libcurl *lib,
         return ERR_OK;
     }
     bool later = status >= 500 || status == 408 || status == 425 || status == 429;
+    int64_t after_s = later ? retry_after_s(lib, curl, status) : 0;
+    if (after_s > 0) {
+        *retry_after_ms = after_s * MS_PER_S;
+        return err_set(
+            err, ERR_AGAIN,
+            "the server responded with status %ld and accepts no retry for %lld s",
+            status, (long long)after_s);
+    }
     return err_set(err, later ? ERR_AGAIN : ERR_INVALID,
                    "the server responded with status %ld", status);
 }
 
 enum err_code webhook_post(const char *url,
-                           const char *json,
+                           const char *payload,
                            const char *const *extra_headers,
                            int64_t limit_ms,
+                           int64_t *retry_after_ms,
                            struct err *err)
 {
     struct libcurl lib = { .init = NULL };
@@ -55,20 +82,22 @@ enum err_code webhook_post(const char *url,
         lib.cleanup(curl);
         return err_set(err, ERR_INVALID, "cannot initialize libcurl");
     }
-    struct curl_slist *headers = lib.append(NULL, "Content-Type: application/json");
+    struct curl_slist *headers = lib.append(
+        NULL, chat_takes_plain_text(url) ? "Content-Type: text/plain; charset=utf-8"
+                                         : "Content-Type: application/json");
     for (size_t i = 0; extra_headers != NULL && extra_headers[i] != NULL; i++) {
         headers = lib.append(headers, extra_headers[i]);
     }
     lib.set(curl, CURLOPT_URL, url);
     lib.set(curl, CURLOPT_HTTPHEADER, headers);
-    lib.set(curl, CURLOPT_POSTFIELDS, json);
+    lib.set(curl, CURLOPT_POSTFIELDS, payload);
     lib.set(curl, CURLOPT_FOLLOWLOCATION, 1L);
     lib.set(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
     lib.set(curl, CURLOPT_POSTREDIR, (long)CURL_REDIR_POST_ALL);
     lib.set(curl, CURLOPT_TIMEOUT_MS, (long)limit_ms);
     lib.set(curl, CURLOPT_ERRORBUFFER, words);
     lib.set(curl, CURLOPT_WRITEFUNCTION, drop);
-    code = judge(&lib, curl, lib.perform(curl), words, err);
+    code = judge(&lib, curl, lib.perform(curl), words, retry_after_ms, err);
     lib.free_list(headers);
     lib.cleanup(curl);
     return code;

@@ -19,9 +19,10 @@
 #define BACKOFF_MS_MAX INT64_C(300000)
 
 struct receiver_state {
-    int64_t delivered; /* the log up to this entry */
-    struct err error;  /* of the last attempt */
-    bool changed;      /* since the loop has stored it */
+    int64_t delivered;      /* the log up to this entry */
+    struct err error;       /* of the last attempt */
+    int64_t retry_after_ms; /* as its response requested */
+    bool changed;           /* since the loop has stored it */
     bool ended;
 };
 
@@ -65,7 +66,7 @@ static enum err_code deliver_next(const struct receiver *receiver,
     const json_t *entry = json_object_get(delivery, "entry");
     if (code == ERR_OK && entry != NULL) {
         state->changed = true;
-        code = signed_post(delivery, limit_ms, err);
+        code = signed_post(delivery, limit_ms, &state->retry_after_ms, err);
         state->delivered = code == ERR_OK ? json_int(entry, "id") : state->delivered;
     }
     return code;
@@ -116,7 +117,8 @@ static void run_receiver(void *arg)
         } else if (code == ERR_NOTFOUND) {
             more = false;
         } else {
-            back_off(all, edits, delay_ms);
+            back_off(all, edits,
+                     delay_ms > state.retry_after_ms ? delay_ms : state.retry_after_ms);
             delay_ms = 2 * delay_ms < BACKOFF_MS_MAX ? 2 * delay_ms : BACKOFF_MS_MAX;
             more = !all->finishing;
         }

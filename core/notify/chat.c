@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* chat.c – makes text inert for Slack, Discord, Mattermost, Google Chat and Teams.
+/* chat.c – makes text inert for Slack, Discord, Mattermost, Google Chat, Teams and
+ * ntfy.
  *
  * The services have no escape in common, and a proxy or a self-hosted server hides
  * which one a URL leads to. So all get the same text, in which a zero-width space
@@ -67,10 +68,22 @@ static void put_card(json_t *body, const char *text)
                        json_utf8(text)));
 }
 
+/* ntfy displays the body as it is, unless the URL has a template, which reads JSON. */
+bool chat_takes_plain_text(const char *url)
+{
+    AUTO_FREE char *origin = url_origin(url);
+    const struct str query = str_from(strchr(url, '?'));
+    return str_contains(str_from(origin), "://ntfy.") && !str_contains(query, "tpl=")
+           && !str_contains(query, "template=");
+}
+
 char *chat_payload(const char *url, const json_t *notification)
 {
     const struct str address = str_from(url);
     AUTO_FREE char *text = inert_text(json_text(notification, "text"));
+    if (chat_takes_plain_text(url)) {
+        return mem_take(&text);
+    }
     /* Google Chat rejects fields that it does not know. */
     bool is_google = str_contains(address, "/v1/spaces/");
     AUTO_JSON json_t *body = is_google ? json_object() : json_deep_copy(notification);

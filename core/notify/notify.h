@@ -8,9 +8,11 @@
 
 /* ---- chat.c: adapts a notification to the chat service that a URL belongs to. */
 
-/* The body to post, as one line; mem_free. The notification's `text` may quote a trial,
- * so nothing in it will mention anybody or become a link. Other fields stay as they
- * are. */
+/* Whether the payload for this URL is only the text, instead of JSON. */
+bool chat_takes_plain_text(const char *url);
+
+/* The body to post; mem_free. The notification's `text` may quote a trial, so nothing
+ * in it will mention anybody or become a link. Other fields stay as they are. */
 char *chat_payload(const char *url, const json_t *notification) MUST_USE;
 
 /* ---- url_mask.c: masks webhook URLs, since anyone who has one can post to it. */

@@ -2,21 +2,24 @@
 """`notify`: commands and URLs hear of ends, new bests and models; a URL that fails is tried
 again and holds nothing up; a restart tells nothing twice."""
 
+import email.utils
 import http.server
 import json
 import ssl
 import subprocess
 import threading
+import time
 import urllib.request
 
-from lab import equal, grid, main, wait_for
+from lab import Lab, equal, grid, main, wait_for
 
 
 class Hook:
     """A web server on loopback that keeps what it is told."""
 
-    def __init__(self, *answers, tls=None):
+    def __init__(self, *answers, tls=None, retry_after=None):
         self.got = []
+        self.times = []
         self.answers = list(answers)  # then 200
         hook = self
 
@@ -24,8 +27,12 @@ class Hook:
             def do_POST(self):
                 body = self.rfile.read(int(self.headers["Content-Length"]))
                 status = hook.answers.pop(0) if hook.answers else 200
-                hook.got.append((self.path, status, json.loads(body)))
+                is_json = self.headers["Content-Type"] == "application/json"
+                hook.times.append(time.monotonic())
+                hook.got.append((self.path, status, json.loads(body) if is_json else body.decode()))
                 self.send_response(status)
+                if retry_after and status >= 400:
+                    self.send_header("Retry-After", retry_after)
                 if status in (302, 307):
                     self.send_header("Location", hook.location)
                 self.end_headers()
@@ -130,6 +137,31 @@ def beside_a_coordinator(lab):
     assert "status 404" in lab.winnow("explain", "t").out
 
 
+def rate_limits(lab: Lab) -> None:
+    """`run` waits for the retry of its last notification, unless the delay is too long."""
+    hook = Hook(429, 503, retry_after="1")
+    run(lab, f"{{url: '{hook.url}'}}")
+    equal([status for _, status, _ in hook.got], [429, 503, 200])
+    assert hook.times[2] - hook.times[0] >= 2, hook.times
+    hook = Hook(429, retry_after=email.utils.formatdate(time.time() + 3600, usegmt=True))
+    result = run(lab, f"{{url: '{hook.url}'}}", name="t")
+    equal((result.status, len(hook.got)), (0, 1))
+    assert "status 429 and accepts no retry for 3" in result.err, result.err
+
+
+def ntfy(lab: Lab) -> None:
+    """The hook is the proxy, so these hosts are never contacted."""
+    proxy = Hook()
+    lab.env = {name: value for name, value in lab.env.items() if "proxy" not in name.lower()}
+    lab.env["http_proxy"] = proxy.url
+    urls = ["http://ntfy.test/lab", "http://ntfy.test/lab?tpl=yes&m={{.text}}",
+            "http://hooks.test/from?url=http://ntfy.test"]
+    run(lab, json.dumps([{"url": url} for url in urls]))
+    text, template, other = (body for _, _, body in proxy.got)
+    equal(text, "s finished: every point tried; best value 22 (trial 3)")
+    equal((template["text"], other["text"]), (text, text))
+
+
 def only_the_web(lab):
     hook = Hook(307)
     hook.location = f"file://{lab.write('file', 'text')}"
@@ -186,4 +218,4 @@ def of_others(lab):
 
 
 main(a_command, a_url, variables_of_the_coordinator, again_until_it_works, beside_a_coordinator,
-     a_private_certificate, only_the_web, models, wrong_files, of_others)
+     rate_limits, ntfy, a_private_certificate, only_the_web, models, wrong_files, of_others)

@@ -10,10 +10,11 @@ import pwd
 import re
 import sqlite3
 import threading
+import time
 import urllib.error
 import urllib.request
 
-from lab import equal, grid, main, wait_for
+from lab import Lab, equal, grid, main, wait_for
 
 ACCOUNT = pwd.getpwuid(os.geteuid()).pw_name
 
@@ -31,6 +32,8 @@ class Receiver:
                 answer = status.get(self.path, 204)
                 got.append((self.path, self.headers, body, answer))
                 self.send_response(answer)
+                if answer == 429:
+                    self.send_header("Retry-After", "2")
                 self.end_headers()
 
             def log_message(self, *_):
@@ -233,6 +236,17 @@ def approved_aliases(lab):
                                        for _, body in receiver.posts("/n")))
 
 
+def retry_after(lab: Lab) -> None:
+    receiver = Receiver()
+    receiver.status["/"] = 429
+    _, url = lab.tracking()
+    lab.winnow("webhooks", "add", "busy", receiver.url + "/")
+    start = time.monotonic()
+    call(url, None, "registered-models/create", name="m")
+    wait_for("the retry", lambda: len(receiver.got) > 1)
+    assert time.monotonic() - start > 1.9
+
+
 def chats(lab):
     receiver = Receiver()
     paths = ["/services/T/B/x", "/api/v10/webhooks/1/x", "/v1/spaces/A/messages?key=x",
@@ -278,4 +292,5 @@ def masked_urls(lab):
     coordinator.end()
 
 
-main(sweeps_and_deletions, names_and_readers, webhooks, approved_aliases, chats, masked_urls)
+main(sweeps_and_deletions, names_and_readers, webhooks, retry_after, approved_aliases, chats,
+     masked_urls)
