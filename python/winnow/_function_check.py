@@ -12,7 +12,8 @@ import weakref
 
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import Fingerprint
-from winnow._program import WinnowError
+from winnow._program import ask
+from winnow._space import SearchSpace
 from winnow._study import Study
 from winnow._trial import Objective
 
@@ -30,7 +31,25 @@ class _History:
 
 
 _in_memory: weakref.WeakKeyDictionary[Study, _History] = weakref.WeakKeyDictionary()
-_in_homes: dict[tuple[str, str], _History] = {}
+_in_homes: dict[str, _History] = {}  # by the study's id
+
+
+def take_fingerprint(function: Objective, space: SearchSpace, ranges: bool) -> Fingerprint:
+    return Fingerprint(function, {space.name(key): space.choices[key].objects
+                                  for key in space.params if key in space.choices}, ranges)
+
+
+def _stored_tags(study_id: str, where: list[str], tag: str, limit: int) -> list[str]:
+    runs = ask("runs", f"--parent={study_id}", f"--filter=tags.`{tag}` LIKE '%'",
+               f"--limit={limit}", *where)
+    return [str(run["tags"][tag]) for run in runs]
+
+
+def has_results_of(fingerprint: Fingerprint, study_id: str, where: list[str]) -> bool:
+    """For a stored study that need not be open."""
+    state = _in_homes.get(study_id, _History()).state
+    return any(fingerprint.compare(tag, state) == (None, [])
+               for tag in _stored_tags(study_id, where, FUNCTION_TAG, VERSIONS_MAX))
 
 
 class FunctionCheck:
@@ -44,7 +63,7 @@ class FunctionCheck:
             self._history = _in_memory.setdefault(study, _History())
         else:
             self._where = f"the study '{study._info['name']}' in '{study._home}'"
-            self._history = _in_homes.setdefault((str(study._home), study._info["id"]), _History())
+            self._history = _in_homes.setdefault(study._info["id"], _History())
         self.fingerprint = self._take(ranges=False)
         self._versions = self._compare_versions()
         # The fingerprints that the next result gets, by tag.
@@ -56,38 +75,39 @@ class FunctionCheck:
         self._warned = False
 
     def _take(self, ranges: bool) -> Fingerprint:
-        space = self._study._space
-        return Fingerprint(self._function, {space.name(key): space.choices[key].objects
-                                            for key in space.params if key in space.choices},
-                           ranges)
+        return take_fingerprint(self._function, self._study._space, ranges)
 
     def _stored(self, tag: str, limit: int) -> list[str]:
         """The newest first."""
         if self._study._home is None:
             return self._history.tags[::-1][:limit]
-        runs = self._study._stored_runs(f"--filter=tags.`{tag}` LIKE '%'", f"--limit={limit}")
-        return [str(run["tags"][tag]) for run in runs]
+        return _stored_tags(self._study._info["id"], self._study._where, tag, limit)
 
     def _compare_versions(self) -> list[tuple[str | None, list[str]]]:
         return [self.fingerprint.compare(tag, self._history.state)
                 for tag in self._stored(FUNCTION_TAG, VERSIONS_MAX)]
 
-    def before(self, strict: bool) -> str | None:
-        """With `strict`, it is an error if no result comes from this version of the function."""
+    def _other_version(self) -> str | None:
+        """Describes the newest version with results that differs from this one."""
         other, changes = next((one for one in self._versions if one != (None, [])), (None, []))
         name = self.fingerprint.name
-        another = "create another Study" if self._study._home is None else ANOTHER_STUDY
-        remedy = f"{another}. If the results are comparable, pass check_function=False"
-        self._warned = other is not None or bool(changes)
-        if not self._warned:
+        if other is not None:
+            return f"the function '{other}', not '{name}'"
+        shown = ", ".join(changes[:CHANGES_SHOWN_MAX])
+        return f"an earlier version of '{name}' (changed: {shown})" if changes else None
+
+    def only_other_results(self) -> str | None:
+        """Describes their source, if no result comes from this version of the function."""
+        return None if (None, []) in self._versions else self._other_version()
+
+    def before(self) -> str | None:
+        source = self._other_version()
+        self._warned = source is not None
+        if source is None:
             return None
-        source = (f"the function '{other}', not '{name}'" if other is not None else
-                  f"an earlier version of '{name}' "
-                  f"(changed: {', '.join(changes[:CHANGES_SHOWN_MAX])})")
-        message = f"{self._where} has results of {source}: {remedy}"
-        if strict and (None, []) not in self._versions:
-            raise WinnowError(message)
-        return message
+        another = "create another Study" if self._study._home is None else ANOTHER_STUDY
+        return (f"{self._where} has results of {source}: {another}. If the results are "
+                "comparable, pass check_function=False")
 
     def after(self, called: bool) -> str | None:
         if not called:
@@ -96,7 +116,7 @@ class FunctionCheck:
         if self._warned or self._study._home is None:
             return None
         self._versions = self._compare_versions()  # Other processes may have added theirs.
-        return self.before(strict=False)
+        return self.before()
 
     def _not_called(self) -> str | None:
         """For a call that had no trial left to run."""
@@ -104,7 +124,7 @@ class FunctionCheck:
             return None
         start = f"'{self.fingerprint.name}' was not called, because {self._where} has no trial left"
         self._versions = self._compare_versions()  # Other processes may have added theirs.
-        if message := self.before(strict=False):
+        if message := self.before():
             return message
         if not self._versions:
             return (f"{start}, and it is unknown which function produced its results. If it was "

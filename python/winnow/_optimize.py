@@ -22,6 +22,7 @@ from winnow._progress import Progress
 from winnow._ranges import allows, describe
 from winnow._space import Param, Space
 from winnow._study import Study, StudyEnded, StudyWaiting
+from winnow._study_choice import open_study
 from winnow._trial import Catch, Objective, Pruning, Trial
 from winnow._warn import warn
 from winnow._workers import POLL_S, CallingThread, Outcome, Processes, Task, Threads, Workers
@@ -47,6 +48,9 @@ class Options:
     progress: bool | None = None
     collect_garbage: bool = False
     check_function: bool = True
+
+    def __post_init__(self) -> None:
+        self.check_function = self.check_function and guarded(knows_bytecode, default=False)
 
 
 class _Run:
@@ -185,11 +189,9 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
         options.jobs = len(os.sched_getaffinity(0))
     if options.jobs < 1:
         raise ValueError("jobs must be at least 1, or -1 for one per CPU")
-    options.check_function = options.check_function and guarded(knows_bytecode, default=False)
     check = FunctionCheck(study, function)
-    if options.check_function and (message := check.before(strict=not study._was_optimized)):
+    if options.check_function and (message := check.before()):
         warn(message)
-    study._was_optimized = True
     catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
     task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words))
     study._stopped = False
@@ -225,7 +227,8 @@ def _search(function: Objective, space: Space | None, trials: int | None, option
     if isinstance(budget, Mapping):
         budget = dict(budget) if trials is None else {**budget, "trials": trials}
         options.budget = budget.get("trials")
-    with Study(space, **{**arguments, "budget": budget}) as study:
+    with open_study(function, space, {**arguments, "budget": budget},
+                    options.check_function) as study:
         if arguments.get("home") and not arguments.get("new") and not study._has_best():
             _note_replaced_study(study)
         try:
@@ -250,9 +253,10 @@ def minimize(function: Objective, space: Space | None = None, trials: int | None
     exceptions in `catch`, the trial fails and the search continues. Other exceptions end it.
 
     Other keyword arguments are passed to Study. With home="lab", results are stored, and calling
-    again resumes until there are `trials` in total; `check_function` verifies that the function is
-    the same. seed=7 makes the search repeatable. Sections of a sweep file are accepted too, such
-    as search={"sampler": "tpe"} or stop={"pruner": "asha"}.
+    again resumes until there are `trials` in total. If the function has changed, an unfinished
+    study continues with a warning, and a finished one is followed by another, unless
+    check_function=False. seed=7 makes the search repeatable. Sections of a sweep file are accepted
+    too, such as search={"sampler": "tpe"} or stop={"pruner": "asha"}.
 
     The result's `study` has all trials, trials_dataframe(), importance() and plot().
     """

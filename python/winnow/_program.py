@@ -59,6 +59,14 @@ def home_options(home: str | os.PathLike[str] | None) -> list[str]:
     return [] if home is None else ["--home", os.fspath(home)]
 
 
+def where_options(home: str | os.PathLike[str] | None, connect: str | None,
+                  key: str | os.PathLike[str] | None) -> list[str]:
+    """The options that name a home or a coordinator, if one is given."""
+    if connect is None:
+        return home_options(home)
+    return ["--connect", connect, *(["--key", os.path.abspath(key)] if key else [])]
+
+
 def error_from(error: str) -> WinnowError:
     """Converts winnow's stderr to an exception."""
     lines = [line.removeprefix("winnow: ") for line in error.strip().split("\n")]

@@ -20,7 +20,7 @@ from winnow._choices import resolve
 from winnow._definition import ANOTHER_STUDY, Goal, from_file, from_space, json_value
 from winnow._interrupts import uninterrupted
 from winnow._ledger import Message
-from winnow._program import WinnowError, ask, home_options, run
+from winnow._program import WinnowError, ask, run, where_options
 from winnow._ranges import allows
 from winnow._space import SearchSpace, Space
 from winnow._trial import COPY_FIRST, Catch, Objective, Trial
@@ -28,6 +28,7 @@ from winnow._trial_tags import attr_tags, choice_tag, read_attrs, read_choice
 from winnow._values import NoResult, read_results, state_named
 from winnow._warn import warn
 
+NAME_DEFAULT = "study"
 CAUSE_CHARS_MAX = 200
 _UNPRINTABLE = re.compile("[\0-\x1f\ud800-\udfff]")
 
@@ -58,8 +59,8 @@ class Study:
     With `connect` and the key file `key`, the coordinator at that address stores the study.
     """
 
-    def __init__(self, study: str | os.PathLike[str] | Space | None = None, *,
-                 home: str | os.PathLike[str] | None = None, name: str = "study",
+    def __init__(self, study: str | os.PathLike[str] | Space | SearchSpace | None = None, *,
+                 home: str | os.PathLike[str] | None = None, name: str = NAME_DEFAULT,
                  goal: Goal = "min", new: bool = False, connect: str | None = None,
                  key: str | os.PathLike[str] | None = None, seed: int | None = None,
                  **sections: Any) -> None:
@@ -77,27 +78,26 @@ class Study:
             self._space = SearchSpace({})
             self._definition = from_file(os.fspath(study))
         else:
-            if study is not None and not isinstance(study, Mapping):
+            if study is not None and not isinstance(study, (Mapping, SearchSpace)):
                 raise TypeError(f"the search space is {study!r}, expected a dict, the path of a "
                                 "sweep file, or None")
             if study is not None and not study:
                 raise ValueError("the space has no parameter; omit it if the function calls "
                                  "trial.suggest_float() and the like")
-            self._space = SearchSpace(study or {}, sections.get("forbid", ()))
+            self._space = study if isinstance(study, SearchSpace) else (
+                SearchSpace(study or {}, sections.get("forbid", ())))
             self._definition = from_space(self._space, name, goal, sections, self._home is not None)
         if self._home is None and self._definition.derives_values:  # only a store lists those
             self._home = self._temporary_home()
+        self._where = where_options(self._home, connect, key)
         if connect is None:
-            self._where = home_options(self._home)
             place = self._home and os.path.realpath(self._home)
         else:
-            self._where = ["--connect", connect, *(["--key", os.path.abspath(key)] if key else [])]
             place = " ".join(self._where)
         if place:
             place += f" {self._definition.name or self._definition.path}"
         self._path = socket_path(place)
         self._stopped = False
-        self._was_optimized = False
         self._copy: tuple[int, list[str]] = -1, []  # see _analysis.py
         self._closed: str | None = None  # the reason
         self._warned: set[str] = set()
@@ -364,7 +364,7 @@ class Study:
                  show_progress_bar: bool | None = None, *, gc_after_trial: bool = False,
                  check_function: bool = True) -> None:
         """Calls func(trial) until `n_trials` have ended, `timeout` seconds have passed, or the
-        study's budget is exhausted. Refuses to resume the results of another function."""
+        study's budget is exhausted. Warns if it has results of another function."""
         from winnow._optimize import Options, optimize
         optimize(self, func, Options(
             n_trials=n_trials, timeout=timeout, jobs=n_jobs, catch=catch, callbacks=callbacks or (),
@@ -376,11 +376,6 @@ class Study:
         self._stopped = True
 
     # ---- results ----
-
-    def _stored_runs(self, *options: str) -> list[Message]:
-        runs: list[Message] = ask("runs", f"--parent={self._info['id']}", *options,
-                                  *self._where)
-        return runs
 
     def _all_rows(self) -> list[Message]:
         rows: list[Message] = self._request({"trials": True})["trials"] if self._home is None else (
@@ -419,7 +414,8 @@ class Study:
         running and the interrupted ones."""
         rows = self._all_rows()
         if self._home is not None:
-            tags = {one["run_id"]: one.get("tags", {}) for one in self._stored_runs()}
+            runs = ask("runs", f"--parent={self._info['id']}", *self._where)
+            tags = {one["run_id"]: one.get("tags", {}) for one in runs}
             rows = [{**row, "tags": tags.get(row["run_id"], {})} for row in rows]
         return [self._ended_trial(row) for row in rows]
 

@@ -3,6 +3,7 @@
 
 import argparse
 import concurrent.futures
+import contextlib
 import ctypes
 import enum
 import functools
@@ -89,6 +90,12 @@ class Case(unittest.TestCase):
     def states(self):
         return [row["state"] for row in winnow.trials(home=self.home, frame=False)]
 
+    @contextlib.contextmanager
+    def assertStartsAnotherStudy(self, reason):
+        with contextlib.redirect_stderr(io.StringIO()) as stderr:
+            yield
+        self.assertRegex(stderr.getvalue(), rf"\Awinnow: starting the study .*{reason}.*\n\Z")
+
     def python(self, source):
         return subprocess.Popen([sys.executable, "-c", source], cwd=self.directory, text=True,
                                 env={**os.environ, "PYTHONPATH": MODULE}, stdout=subprocess.PIPE)
@@ -172,16 +179,47 @@ class Homes(Case):
         source = "scale = 1\ndef train(trial, shift=0):\n    return scale * trial['x'] + shift\n"
         best = search(cell(source))
         self.assertEqual(search(cell("# note\n\n" + source)).value, best.value)
-        with self.assertRaisesRegex(winnow.WinnowError, "function 'train', not 'take_x'.*new=True"):
-            search(take_x)
+        self.assertEqual(search(lambda trial: 100, check_function=False).value, best.value)
         for function, change in (
                 (cell(source.replace("return", "print(end=''); return")), "its code"),
                 (cell(source.replace("= 1", "= 2")), "the value of 'scale'"),
                 (functools.partial(cell(source), shift=5), "the value of 'shift'")):
-            with self.assertRaisesRegex(winnow.WinnowError, f"{change}.*name=.*check_function"):
+            with self.assertStartsAnotherStudy(change):
                 search(function)
-        self.assertEqual(search(take_x, check_function=False).value, best.value)
+        with self.assertStartsAnotherStudy("function 'train', not '<lambda>'"):
+            self.assertEqual(search(lambda trial: 7).value, 7)
         self.assertGreater(search(lambda trial: 100 + trial["x"], new=True).value, 100)
+
+    def test_unfinished_study_of_another_function(self):
+        winnow.minimize(take_x, UNIT, trials=1, home=self.home)
+        with self.assertWarnsRegex(UserWarning, "'take_x', not '<lambda>'.*name=.*check_function"):
+            winnow.minimize(lambda trial: 7, UNIT, trials=2, home=self.home)
+        with self.assertWarnsRegex(UserWarning, "has results of"):
+            self.study(UNIT, home=self.home, budget={"trials": 3}).optimize(lambda trial: 8)
+        self.assertEqual(self.states(), ["finished"] * 3)
+
+    def test_loop_over_datasets_repeats_no_work(self):
+        def evaluate(data, trial):
+            if (data, trial.number) == ("b", 1) and not os.path.exists(interrupted):
+                open(interrupted, "w").close()
+                raise KeyboardInterrupt
+            print(data, end="")
+            return ord(data)
+
+        def loop(trials):
+            with contextlib.redirect_stdout(io.StringIO()) as evaluated:
+                for data in "abc":
+                    best = winnow.minimize(functools.partial(evaluate, data), {"x": iter("123")},
+                                           trials=trials, home=self.home, **GRID)
+                    self.assertEqual(best.value, ord(data))
+            return evaluated.getvalue()
+
+        interrupted = os.path.join(self.directory, "interrupted")
+        with self.assertRaises(KeyboardInterrupt):
+            loop(2)
+        self.assertEqual([loop(2), loop(2), loop(5), loop(9)], ["bcc", "", "abc", ""])
+        with self.assertStartsAnotherStudy("'study-function-4'"):  # the grid is exhausted
+            winnow.minimize(lambda trial: 1, {"x": list("123")}, trials=20, home=self.home, **GRID)
 
     def test_callables_helpers_and_counters(self):
         source = ("calls, seen = 0, [0]\ndef helper(x):\n    return x\nclass Train:\n"
@@ -194,7 +232,7 @@ class Homes(Case):
             winnow.minimize(train, UNIT, trials=trials, home=self.home)
         for old, new, change in (("forest", "svm", "value of 'self.model'"),
                                  ("return x", "return -x", "code of 'helper'")):
-            with self.assertRaisesRegex(winnow.WinnowError, change):
+            with self.assertStartsAnotherStudy(change):
                 winnow.minimize(cell(source.replace(old, new)), UNIT, trials=2, home=self.home)
 
     def test_only_the_settings_that_are_read(self):
@@ -205,7 +243,7 @@ class Homes(Case):
 
         search(1, 5)
         search(2, 5)
-        with self.assertRaisesRegex(winnow.WinnowError, "the value of 'args.data'"):
+        with self.assertStartsAnotherStudy("the value of 'args.data'"):
             search(2, 6)
 
     def test_another_model_that_trials_fit(self):
@@ -213,7 +251,7 @@ class Homes(Case):
                   "def train(trial):\n    model.fit()\n    return trial['x']\n")
         for trials in 1, 2:
             winnow.minimize(cell(source), UNIT, trials=trials, home=self.home)
-        with self.assertRaisesRegex(winnow.WinnowError, "model.*name="):
+        with self.assertStartsAnotherStudy("model"):
             winnow.minimize(cell(source.replace("A()", "B()")), UNIT, trials=2, home=self.home)
 
     def test_a_result_leads_to_its_study(self):
