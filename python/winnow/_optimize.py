@@ -17,7 +17,7 @@ from winnow._function_check import FunctionCheck
 from winnow._gpus import worker_environments
 from winnow._inspection import guarded
 from winnow._interrupts import uninterrupted
-from winnow._program import WinnowError, ask
+from winnow._program import WinnowError
 from winnow._progress import Progress
 from winnow._ranges import allows, describe
 from winnow._space import Param, Space
@@ -209,14 +209,6 @@ def _attach_trials(error: BaseException, study: Study) -> None:
               'attribute; pass home="DIRECTORY" to store and resume a search', file=sys.stderr)
 
 
-def _note_replaced_study(study: Study) -> None:
-    """Only the newest study of a name resumes, so a loop would repeat all its work each time."""
-    rows = [row for row in ask("ls", *study._where) if row["name"] == study._info["name"]]
-    if len(rows) > 1:
-        print(f"winnow: the finished study '{study._info['name']}' had other arguments, so a new "
-              "one starts; pass name= to keep each resumable", file=sys.stderr)
-
-
 def _search(function: Objective, space: Space | None, trials: int | None, options: Options,
             arguments: dict[str, Any]) -> Trial:
     """Makes `trials` the study's budget, so that it is shared by all processes and by calls with
@@ -229,8 +221,6 @@ def _search(function: Objective, space: Space | None, trials: int | None, option
         options.budget = budget.get("trials")
     with open_study(function, space, {**arguments, "budget": budget},
                     options.check_function) as study:
-        if arguments.get("home") and not arguments.get("new") and not study._has_best():
-            _note_replaced_study(study)
         try:
             optimize(study, function, options)
         except BaseException as error:

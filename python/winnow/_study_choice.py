@@ -62,6 +62,9 @@ def open_study(function: Objective, space: Space | None, arguments: Mapping[str,
         chosen = next((one for one in ids if has_results_of(fingerprint, ids[one], where)), chosen)
     others = {key: value for key, value in arguments.items() if key != "name"}
     study = Study(declared, name=chosen, **others)
+    if arguments.get("home") and study._info["id"] != ids[chosen]:
+        print(f"winnow: the finished study '{chosen}' had other arguments, so a new one starts; "
+              "pass name= to keep each resumable", file=sys.stderr)
     difference = FunctionCheck(study, function).only_other_results() if check_function else None
     if difference is None or not _has_ended(study):
         return study
