@@ -148,10 +148,8 @@ enum err_code notice_expand_url(const char *text, struct strbuf *out, struct err
     return expand_url(text, NULL, out, err);
 }
 
-static enum err_code send_to_url(const struct notice *notice,
-                                 int64_t limit_ms,
-                                 int64_t *retry_after_ms,
-                                 struct err *err)
+static enum err_code
+send_to_url(const struct notice *notice, struct send_times *times, struct err *err)
 {
     AUTO_STRBUF struct strbuf url = STRBUF_INIT(PATH_BYTES_MAX);
     AUTO_JSON json_t *body = NULL;
@@ -164,18 +162,16 @@ static enum err_code send_to_url(const struct notice *notice,
         return code;
     }
     AUTO_FREE char *payload = chat_payload(strbuf_cstr(&url), body);
-    return webhook_post(strbuf_cstr(&url), payload, NULL, limit_ms, retry_after_ms,
-                        err);
+    return webhook_post(strbuf_cstr(&url), payload, NULL, times, err);
 }
 
 enum err_code notice_send(const struct notice *notice,
                           const char *home,
-                          int64_t limit_ms,
-                          int64_t *retry_after_ms,
+                          struct send_times *times,
                           struct err *err)
 {
-    return notice->command != NULL ? send_to_command(notice, home, limit_ms, err)
-                                   : send_to_url(notice, limit_ms, retry_after_ms, err);
+    return notice->command != NULL ? send_to_command(notice, home, times->limit_ms, err)
+                                   : send_to_url(notice, times, err);
 }
 
 char *notice_target(const char *command, const char *url)

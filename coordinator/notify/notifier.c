@@ -15,8 +15,7 @@
 /* A job for the notifier thread, and its result. */
 struct delivery {
     struct notice *notice;
-    int64_t limit_ms;
-    int64_t retry_after_ms;
+    struct send_times times;
     enum err_code code;
     struct err err;
 };
@@ -45,9 +44,8 @@ static void deliver_all(void *arg)
     void *item = NULL;
     while (mpsc_pop_all(notifier->jobs, &item, 1) == 1) {
         struct delivery *delivery = item;
-        delivery->code =
-            notice_send(delivery->notice, notifier->config.home, delivery->limit_ms,
-                        &delivery->retry_after_ms, &delivery->err);
+        delivery->code = notice_send(delivery->notice, notifier->config.home,
+                                     &delivery->times, &delivery->err);
         const struct notice *notice = delivery->notice;
         if (delivery->code == ERR_OK && notice->on_delivered != NULL) {
             notice->on_delivered(notice->ctx, notice->receipt);
@@ -163,7 +161,8 @@ static void send_out(struct notifier *notifier, struct notice *notice, int64_t l
     if (!notifier->runs) {
         begin_thread(notifier);
     }
-    notifier->delivery = (struct delivery){ .notice = notice, .limit_ms = limit_ms };
+    notifier->delivery =
+        (struct delivery){ .notice = notice, .times.limit_ms = limit_ms };
     notifier->out = true;
     enum err_code code = mpsc_try_push(notifier->jobs, &notifier->delivery);
     ASSERT(code == ERR_OK);
@@ -207,7 +206,7 @@ static void on_delivered(uv_async_t *async)
     }
     bool again = delivery->code != ERR_OK && delivery->code != ERR_INVALID
                  && notice_queue_again(&notifier->queue, notice,
-                                       delivery->retry_after_ms, clock_mono());
+                                       delivery->times.retry_after_ms, clock_mono());
     if (!again) {
         notice_destroy(notice);
     }

@@ -72,14 +72,13 @@ struct notifier_thread *notifier_thread_create(const char *home, warn_fn *warn)
 void notifier_thread_add(struct notifier_thread *self, struct notice *notice)
 {
     struct err err = { 0 };
-    int64_t retry_after_ms = 0;
+    struct send_times times = { .limit_ms = START_LIMIT_MS };
     if (!notice->is_detached) {
         push_item(self, notice);
         return;
     }
     /* The queue would retry it, and might drop it behind slow deliveries at exit. */
-    if (notice_send(notice, self->home, START_LIMIT_MS, &retry_after_ms, &err)
-        != ERR_OK) {
+    if (notice_send(notice, self->home, &times, &err) != ERR_OK) {
         self->warn("cannot start the command of --on-drift: %s", err.msg);
     } else if (notice->on_delivered != NULL) {
         notice->on_delivered(notice->ctx, notice->receipt);

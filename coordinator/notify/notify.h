@@ -71,7 +71,7 @@ int64_t notice_queue_timeout_ms(const struct notice_queue *queue,
                                 const struct notice *notice,
                                 struct mono now);
 /* It could not be delivered: takes it back until its next try; false: that was the
- * last, and it stays the caller's. `retry_after_ms` is from webhook_post. */
+ * last, and it stays the caller's. `retry_after_ms` may be 0. */
 bool notice_queue_again(struct notice_queue *queue,
                         struct notice *notice,
                         int64_t retry_after_ms,
@@ -83,13 +83,17 @@ bool notice_queue_due(const struct notice_queue *queue,
 
 /* ---- notice_send.c: sends one notification to a command or a URL. Blocking. */
 
+struct send_times {
+    int64_t limit_ms;
+    int64_t retry_after_ms; /* set if the server requests a delay before the retry */
+};
+
 /* The command gets the notice's JSON as its input, each member of it as WINNOW_NAME,
  * and the home as WINNOW_HOME; the URL gets the JSON as a POST. ERR_INVALID: another
- * try would come to the same. `retry_after_ms`: see webhook_post. */
+ * try would come to the same. */
 enum err_code notice_send(const struct notice *notice,
                           const char *home,
-                          int64_t limit_ms,
-                          int64_t *retry_after_ms,
+                          struct send_times *times,
                           struct err *err) MUST_USE;
 
 /* Expands $NAME and ${NAME} from the environment of this process. */
@@ -147,12 +151,11 @@ void notifier_thread_destroy(struct notifier_thread *self);
 
 /* Only http and https, also after redirects; the response body is discarded.
  * `extra_headers` is NULL or ends in NULL. ERR_INVALID: a retry would fail in the same
- * way. *retry_after_ms is set only if the server requests a delay before the retry. */
+ * way. */
 enum err_code webhook_post(const char *url,
                            const char *payload,
                            const char *const *extra_headers,
-                           int64_t limit_ms,
-                           int64_t *retry_after_ms,
+                           struct send_times *times,
                            struct err *err) MUST_USE;
 
 #endif

@@ -52,22 +52,18 @@ static enum err_code judge(const struct libcurl *lib,
     }
     bool later = status >= 500 || status == 408 || status == 425 || status == 429;
     int64_t after_s = later ? retry_after_s(lib, curl, status) : 0;
-    if (after_s > 0) {
-        *retry_after_ms = after_s * MS_PER_S;
-        return err_set(
-            err, ERR_AGAIN,
-            "the server responded with status %ld and accepts no retry for %lld s",
-            status, (long long)after_s);
-    }
+    AUTO_FREE char *delay =
+        mem_printf(" and accepts no retry for %lld s", (long long)after_s);
+    *retry_after_ms = after_s * MS_PER_S;
     return err_set(err, later ? ERR_AGAIN : ERR_INVALID,
-                   "the server responded with status %ld", status);
+                   "the server responded with status %ld%s", status,
+                   after_s > 0 ? delay : "");
 }
 
 enum err_code webhook_post(const char *url,
                            const char *payload,
                            const char *const *extra_headers,
-                           int64_t limit_ms,
-                           int64_t *retry_after_ms,
+                           struct send_times *times,
                            struct err *err)
 {
     struct libcurl lib = { .init = NULL };
@@ -94,10 +90,10 @@ enum err_code webhook_post(const char *url,
     lib.set(curl, CURLOPT_FOLLOWLOCATION, 1L);
     lib.set(curl, CURLOPT_MAXREDIRS, REDIRECTS_MAX);
     lib.set(curl, CURLOPT_POSTREDIR, (long)CURL_REDIR_POST_ALL);
-    lib.set(curl, CURLOPT_TIMEOUT_MS, (long)limit_ms);
+    lib.set(curl, CURLOPT_TIMEOUT_MS, (long)times->limit_ms);
     lib.set(curl, CURLOPT_ERRORBUFFER, words);
     lib.set(curl, CURLOPT_WRITEFUNCTION, drop);
-    code = judge(&lib, curl, lib.perform(curl), words, retry_after_ms, err);
+    code = judge(&lib, curl, lib.perform(curl), words, &times->retry_after_ms, err);
     lib.free_list(headers);
     lib.cleanup(curl);
     return code;

@@ -19,10 +19,9 @@
 #define BACKOFF_MS_MAX INT64_C(300000)
 
 struct receiver_state {
-    int64_t delivered;      /* the log up to this entry */
-    struct err error;       /* of the last attempt */
-    int64_t retry_after_ms; /* as its response requested */
-    bool changed;           /* since the loop has stored it */
+    int64_t delivered; /* the log up to this entry */
+    struct err error;  /* of the last attempt */
+    bool changed;      /* since the loop has stored it */
     bool ended;
 };
 
@@ -52,7 +51,7 @@ struct registry_webhooks {
 /* Posts the next entry, if there is one. ERR_NOTFOUND: the webhook was removed. */
 static enum err_code deliver_next(const struct receiver *receiver,
                                   struct store_reader **reader,
-                                  int64_t limit_ms,
+                                  struct send_times *times,
                                   struct receiver_state *state)
 {
     AUTO_JSON json_t *delivery = NULL;
@@ -66,7 +65,7 @@ static enum err_code deliver_next(const struct receiver *receiver,
     const json_t *entry = json_object_get(delivery, "entry");
     if (code == ERR_OK && entry != NULL) {
         state->changed = true;
-        code = signed_post(delivery, limit_ms, &state->retry_after_ms, err);
+        code = signed_post(delivery, times, err);
         state->delivered = code == ERR_OK ? json_int(entry, "id") : state->delivered;
     }
     return code;
@@ -98,9 +97,10 @@ static void run_receiver(void *arg)
         const bool finishing = all->finishing;
         int64_t limit_ms =
             finishing ? mono_until_ms(all->deadline, clock_mono()) : POST_TIMEOUT_MS;
+        struct send_times times = { .limit_ms = limit_ms };
         uv_mutex_unlock(&all->lock);
         enum err_code code = limit_ms > 0
-                                 ? deliver_next(receiver, &reader, limit_ms, &state)
+                                 ? deliver_next(receiver, &reader, &times, &state)
                                  : ERR_TIMEOUT;
         delivered = state.delivered;
         uv_mutex_lock(&all->lock);
@@ -118,7 +118,7 @@ static void run_receiver(void *arg)
             more = false;
         } else {
             back_off(all, edits,
-                     delay_ms > state.retry_after_ms ? delay_ms : state.retry_after_ms);
+                     delay_ms > times.retry_after_ms ? delay_ms : times.retry_after_ms);
             delay_ms = 2 * delay_ms < BACKOFF_MS_MAX ? 2 * delay_ms : BACKOFF_MS_MAX;
             more = !all->finishing;
         }

@@ -7,7 +7,6 @@
 
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
-#include "coordinator/notify/notify.h"
 #include "core/notify/notify.h"
 #include "store/webhooks.h"
 
@@ -63,10 +62,8 @@ static char *signature_header(const char *secret, const char *content)
     return mem_printf("webhook-signature: v1,%s", digits);
 }
 
-enum err_code signed_post(const json_t *delivery,
-                          int64_t limit_ms,
-                          int64_t *retry_after_ms,
-                          struct err *err)
+enum err_code
+signed_post(const json_t *delivery, struct send_times *times, struct err *err)
 {
     AUTO_STRBUF struct strbuf url = STRBUF_INIT(PATH_BYTES_MAX);
     json_t *entry = json_object_get(delivery, "entry");
@@ -85,8 +82,8 @@ enum err_code signed_post(const json_t *delivery,
     AUTO_FREE char *signature =
         signature_header(json_text(delivery, "secret"), content);
     const char *const headers[] = { id_header, time_header, signature, NULL };
-    return signature != NULL ? webhook_post(strbuf_cstr(&url), body, headers, limit_ms,
-                                            retry_after_ms, err)
-                             : err_set(err, ERR_CORRUPT,
-                                       "its secret is damaged; add the webhook again");
+    return signature != NULL
+               ? webhook_post(strbuf_cstr(&url), body, headers, times, err)
+               : err_set(err, ERR_CORRUPT,
+                         "its secret is damaged; add the webhook again");
 }

@@ -6,12 +6,10 @@
 
 #include "base/base.h"
 #include "base/json.h"
+#include "coordinator/notify/notify.h"
 
-/* `delivery` is a result of store_webhook_next that has an entry. `retry_after_ms`: see
- * webhook_post. */
-enum err_code signed_post(const json_t *delivery,
-                          int64_t limit_ms,
-                          int64_t *retry_after_ms,
-                          struct err *err) MUST_USE;
+/* `delivery` is a result of store_webhook_next that has an entry. */
+enum err_code
+signed_post(const json_t *delivery, struct send_times *times, struct err *err) MUST_USE;
 
 #endif
