@@ -168,6 +168,8 @@ static enum err_code from_process(struct aws_credentials *credentials,
 
 /* ---- sources that are not supported ---- */
 
+#define EXPORT_COMMAND "aws configure export-credentials"
+
 struct unsupported {
     const char *name; /* of a profile's key, or of a variable if it is in upper case */
     const char *what;
@@ -195,38 +197,26 @@ static const struct unsupported last_resorts[] = {
     { NULL, NULL },
 };
 
-static bool is_variable(const struct unsupported *source)
-{
-    return source->name[0] == 'A';
-}
-
 /* With --profile, the AWS CLI ignores the variables of a web identity, and needs that
  * profile to exist. Without it, AWS_PROFILE would lead back to the credential_process.
  */
-static enum err_code refuse_source(const struct unsupported *source,
-                                   const struct aws_profile *profile,
-                                   struct err *err)
-{
-    AUTO_FREE char *command =
-        is_variable(source)
-            ? mem_strdup("env -u AWS_PROFILE aws configure export-credentials")
-            : mem_printf("aws configure export-credentials --profile %.40s",
-                         profile->name);
-    return err_set(err, ERR_DENIED,
-                   "%s (%s) is not supported: set AWS_PROFILE to another profile with "
-                   "credential_process = %s",
-                   source->what, source->name, command);
-}
-
 static enum err_code refuse_any(const struct unsupported *sources,
                                 const struct aws_profile *profile,
                                 struct err *err)
 {
+    AUTO_FREE char *with_profile =
+        mem_printf(EXPORT_COMMAND " --profile %.40s", profile->name);
     for (const struct unsupported *at = sources; at->name != NULL; at++) {
-        if ((is_variable(at) ? environ_nonempty(at->name)
-                             : aws_profile_get(profile, at->name))
+        bool is_variable = at->name[0] == 'A';
+        if ((is_variable ? environ_nonempty(at->name)
+                         : aws_profile_get(profile, at->name))
             != NULL) {
-            return refuse_source(at, profile, err);
+            return err_set(err, ERR_DENIED,
+                           "%s (%s) is not supported: set AWS_PROFILE to another "
+                           "profile with credential_process = %s",
+                           at->what, at->name,
+                           is_variable ? "env -u AWS_PROFILE " EXPORT_COMMAND
+                                       : with_profile);
         }
     }
     return ERR_OK;
