@@ -32,6 +32,7 @@ jobs:
           path: |
             ~/.cache
             /var/cache/winnow-test
+            /var/cache/winnow-peers
           key: gate-${{ github.sha }}
           restore-keys: gate-
       - run: apt-get install --yes --no-install-recommends bzip2

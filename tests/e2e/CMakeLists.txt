@@ -33,7 +33,7 @@ set_property(TEST teams_transports APPEND PROPERTY
   ENVIRONMENT "SEND_REQUEST=$<TARGET_FILE:send_request>")
 
 label_tests(no_sanitizers monitoring_image monitoring_retraining pools_pool_programs
-  pools_pool_slurm pools_pool_ssh programs_convert programs_frameworks programs_options
+  pools_pool_slurm pools_pool_ssh programs_convert programs_options
   search_import_optuna serving_differential storage_released_answers sweeps_advice
   storage_bucket_profiles t1000_help t1001_docs commands_manual
   t3900_fixtures t4115_tables t4116_round_trip t4120_samplers t6010_python_env t6030_containers

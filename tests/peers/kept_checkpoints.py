@@ -5,9 +5,8 @@ import glob
 import json
 import os
 import shutil
-import subprocess
-import sys
 
+from best_model import LOAD_LIGHTNING, LOAD_TRAINER, score_model
 from in_a_pool import slurm_pool, values
 from lab import equal, repo
 
@@ -20,25 +19,6 @@ search: {{sampler: grid}}
 run: {{checkpoint: {checkpoint}}}
 """
 
-# Each prints the validation loss of the model below the directory in its argument.
-LOAD_LIGHTNING = """import glob, sys, torch, main
-[path] = glob.glob(sys.argv[1] + "/**/*.ckpt", recursive=True)
-data = main.Points()
-data.setup("validate")
-x, y = data.val_set.tensors
-model = main.Classifier.load_from_checkpoint(path).eval()
-print(torch.nn.functional.cross_entropy(model.net(x), y).item())
-"""
-LOAD_TRAINER = """import glob, sys, torch, train
-[path] = glob.glob(sys.argv[1] + "/checkpoint-*")
-model = train.BertForSequenceClassification.from_pretrained(path).eval()
-train.set_seed(42)
-train.BertForSequenceClassification(model.config)  # draws the random numbers that train.py does
-train.examples(640, 8)
-rows = train.examples(32, 8)
-print(model(input_ids=torch.stack([row["input_ids"] for row in rows]),
-            labels=torch.tensor([row["labels"] for row in rows])).loss.item())
-"""
 PROGRAMS = {
     "lightning": ("main.py fit --config config.yaml --model.lr {lr} --trainer.max_epochs 2 "
                   "--trainer.default_root_dir {checkpoint_dir}", "val_loss", LOAD_LIGHTNING),
@@ -52,10 +32,7 @@ def check_winner(lab, program, name, load):
     best = lab.json("best", name)
     target = lab.path(f"{program}-{name}")
     lab.winnow("artifacts", best["run_id"], "--to", target)
-    loaded = subprocess.run([sys.executable, "-c", load, target + "/winnow-checkpoint"],
-                            cwd=lab.path(program), env=lab.env, stdout=subprocess.PIPE, text=True,
-                            check=True)
-    loss = float(loaded.stdout.split()[-1])
+    loss = score_model(lab, load, target + "/winnow-checkpoint", lab.path(program))
     near = [value for value in values(lab, name) if abs(value - loss) <= PRECISION]
     equal(near, [best["value"]], f"values of {program} near the loaded model's {loss}")
     return f"{program} {name} {loss:.4f}"

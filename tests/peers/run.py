@@ -1,44 +1,56 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the named parts, in the environment that scripts/peers.sh has prepared."""
-import importlib
+"""Runs the named parts, each in a process of its own environment."""
 import os
+import subprocess
 import sys
 import time
-import traceback
-from unittest import mock
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-import lab
+import environments
 import parts
 
-# One command runs a whole sweep, and each trial imports its framework.
-lab.DEADLINE_S = 3600.0
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parent.parent
 
 
-def run_part(part):
-    module, function = part.check.rsplit(".", 1)
-    sandbox = lab.Lab()
-    sandbox.env = {name: value for name, value in sandbox.env.items()
-                   if not name.startswith(("WANDB_", "PYTHON"))}
-    sandbox.env.update(HF_HUB_OFFLINE="1", WANDB_ERROR_REPORTING="false")
-    with mock.patch.dict(os.environ):  # MLflow's client exports its settings
-        report = getattr(importlib.import_module(module), function)(sandbox, *part.arguments)
-    sandbox.check_replay()
-    return report
+def find_environment(name):
+    prefix = Path(os.environ.get("WINNOW_PEERS_ENV") or environments.install(name))
+    if not (prefix / "bin/python").exists():
+        sys.exit(f"peers.sh: '{prefix}' has no bin/python; remove it, or correct WINNOW_PEERS_ENV")
+    return prefix.absolute()
 
 
-def main():
-    failed = 0
-    for name, part in parts.select(sys.argv[1:]).items():
-        start = time.monotonic()
-        try:
-            result = f"ok {name}: {run_part(part)}"
-        except Exception:
-            traceback.print_exc()
-            result = f"FAILED {name}"
-            failed += 1
-        print(f"{result} ({time.monotonic() - start:.0f} s)", flush=True)
-    sys.exit(1 if failed else 0)
+def run_part(name, options):
+    """Returns whether the part passed."""
+    try:
+        prefix = find_environment(parts.PARTS[name].environment)
+    except SystemExit as error:  # the other parts may have their environments
+        print(f"{error}\nFAILED {name}", flush=True)
+        return False
+    start = time.monotonic()
+    done = subprocess.run(
+        [prefix / "bin/python", HERE / "run_part.py", name, *options], stdout=subprocess.PIPE,
+        text=True, env={**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}",
+                        "PYTHONPATH": str(ROOT / "tests/lib")})
+    passed = done.returncode == 0
+    print(f"{'ok' if passed else 'FAILED'} {name} ({time.monotonic() - start:.0f} s): "
+          f"{done.stdout.strip()}", flush=True)
+    return passed
+
+
+def main(words):
+    names, options = parts.select(words)
+    if not os.environ.get("WINNOW_UNDER_TEST"):
+        subprocess.run([ROOT / "scripts/build.sh", "release", "winnow", "winnow-trial"], check=True)
+        os.environ["WINNOW_UNDER_TEST"] = str(ROOT / "build/winnow")
+    # The parts outside the gate may measure time, or use every CPU.
+    jobs = 2 if all(parts.PARTS[name].gate for name in names) else 1
+    with ThreadPoolExecutor(jobs) as pool:
+        passed = sum(pool.map(lambda name: run_part(name, options), names))
+    print(f"{passed} passed, {len(names) - passed} failed")
+    sys.exit(passed != len(names))
 
 
 if __name__ == "__main__":
-    main()
+    main(sys.argv[1:])

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Creates and runs the sweep of a program with no edits, and compares winnow's results with the
-program's own (record.py). The real frameworks and the gate's stand-ins get the same checks."""
+program's own (record.py)."""
 import json
 import math
 import os
@@ -8,13 +8,12 @@ import shutil
 
 from lab import equal, repo
 
-# `auto` prunes nothing until five trials have finished, and is cautious for a few more.
-REAL_TRIALS = 12
+# `auto` prunes nothing until five trials have finished. The last trial diverges (record.py).
+TRIALS = 7
 
 
-def copy_program(lab, sweep):
-    shutil.copytree(repo("tests", "peers", "programs", sweep.program), lab.folder,
-                    dirs_exist_ok=True)
+def copy_program(lab, program):
+    shutil.copytree(repo("tests", "peers", "programs", program), lab.folder, dirs_exist_ok=True)
     shutil.copy(repo("tests", "peers", "record.py"), lab.folder)
 
 
@@ -47,19 +46,20 @@ def check_curve(lab, sweep, trial, values):
         equal(trial["value"], points[-1]["value"], f"result of trial {trial['number']}")
 
 
-def check_sweep(lab, sweep, count):
-    """The program is in the lab's directory. Returns a summary."""
+def check_sweep(lab, sweep):
+    copy_program(lab, sweep.program)
     created = lab.winnow(*sweep.command.split())
     if sweep.command.startswith("convert"):
         lab.write("converted.yaml", created.out)
     path = "converted.yaml" if sweep.command.startswith("convert") else "sweep.yaml"
     os.mkdir(lab.path("records"))
-    lab.winnow("run", path, "--set", f"budget.trials={count}", "--slots", "1", "--http", "none",
-               *sweep.options.split(), env={"PEER_RECORDS": lab.path("records")})
+    lab.winnow("run", path, "--set", f"budget.trials={TRIALS}", "--slots", "1", "--http", "none",
+               *sweep.options.split(),
+               env={"PEER_RECORDS": lab.path("records"), "PEER_DIVERGING_TRIAL": str(TRIALS - 1)})
 
     equal(lab.json("show", "last")["metric"], sweep.metric, "objective")
     trials = lab.json("trials", "last")
-    equal(len(trials), count, "trials")
+    equal(len(trials), TRIALS, "trials")
     lengths = {"finished": [], "pruned": []}
     for trial in trials:
         assert trial["state"] in lengths, (trial, lab.winnow("logs", trial["run_id"]).out)
@@ -72,11 +72,5 @@ def check_sweep(lab, sweep, count):
     assert lengths["finished"], "no trial finished"
     stopped = [length for length in lengths["pruned"] if length < min(lengths["finished"])]
     assert stopped, f"no trial stopped early; evaluations: {lengths}"
-    return (f"{count} trials of {', '.join(trials[0]['params'])}; values and curves agree; "
+    return (f"{TRIALS} trials of {', '.join(trials[0]['params'])}; values and curves agree; "
             f"{len(stopped)} stopped early")
-
-
-def check_real(lab, sweep):
-    copy_program(lab, sweep)
-    lab.env["PEER_PAUSE_S"] = "0.25"
-    return check_sweep(lab, sweep, REAL_TRIALS)

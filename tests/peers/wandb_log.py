@@ -1,12 +1,25 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The metric source `wandb`. scripts/peers.sh runs these checks with the real library, and the
-gate runs them with a stand-in, which they thereby keep honest."""
+"""The metric source `wandb`."""
 import glob
 import os
+import sys
 
-from lab import equal, process_alive
+from lab import Lab, equal, process_alive, wait_for
 
 THIRD = 1 / 3
+
+# Runs the command with no variables but those of the options.
+DOCKER = f"""#!{sys.executable} -SE
+import os, sys
+words = sys.argv[1:]
+if words[0] == "image":
+    print('{{"id": "sha256:1", "digests": [], "env": ["PYTHONPATH=/of/the/image"]}}')
+elif words[0] == "run":
+    image = words.index("sha256:1")
+    named = [words[i + 1].partition("=") for i in range(image) if words[i] == "--env"]
+    env = {{name: value if sign else os.environ[name] for name, sign, value in named}}
+    os.execve(words[image + 1], words[image + 1:], env)
+"""
 
 
 def run(lab, name, program, more="", values="[1]", python="python3", **options):
@@ -227,15 +240,63 @@ wandb.log({"single": np.float32("nan")})
                                "single": [(0, 0.10000000149011612), (1, "NaN")]})
 
 
+def packaged_project(lab, check):
+    lab.write("project/train.py", f"import os, wandb\nassert {check}, os.environ\n"
+                                  "wandb.init().log({'loss': 1 / 3})\n")
+    return lab.write("project/s.yaml", """sweep: 1
+name: s
+objective: {metric: loss}
+space: {x: {choice: [1]}}
+budget: {trials: 1}
+metrics: [wandb]
+""")
+
+
+def on_a_remote_agent(lab):
+    path = packaged_project(lab, "os.environ['WANDB_MODE'] == 'offline'")
+    lab.write(path, lab.read(path) + "command: python3 train.py {x}\n")
+    _, endpoint = lab.coordinator()
+    lab.agent(endpoint, "a")
+    lab.winnow("submit", path)
+    wait_for("the sweep's end", lambda: lab.state() == "finished")
+    equal(lab.json("best", "last")["value"], 1 / 3)
+
+
+def in_a_container(lab):
+    """The image's PYTHONPATH stays, and the agent's does not get in."""
+    os.chmod(lab.write("bin/docker", DOCKER), 0o755)
+    lab.env["PATH"] = lab.path("bin") + ":" + lab.env["PATH"]
+    lab.write("project/MLproject", f"""name: p
+docker_env: {{image: tool}}
+entry_points:
+  main:
+    parameters: {{x: float}}
+    command: {sys.executable} train.py {{x}}
+""")
+    path = packaged_project(lab, "os.environ['PYTHONPATH'].split(':')[1:] == ['/of/the/image']")
+    lab.write(path, lab.read(path) + "project: {path: .}\n")
+    result = lab.winnow("run", path, "--http", "none")
+    equal(lab.json("best", "last")["value"], 1 / 3)
+    assert "W&B" not in result.out + result.err, result
+
+
 CHECKS = (exact_values_and_steps, without_the_hook, last_values_after_any_exit,
           summary_is_no_metric, several_runs, users_own_settings, config_is_compared,
           own_spelling_is_compared, epochs_are_steps, differences_from_wandb_are_reported,
-          numbering_continues_after_a_resume)
+          numbering_continues_after_a_resume, numpy_values, pruned_at_the_first_call,
+          in_a_container, on_a_remote_agent)
 
 
-def check_all(lab):
-    for check in *CHECKS, numpy_values:
+def check_all(sandbox):
+    for check in CHECKS:
+        lab = Lab()
+        lab.env, lab.home = dict(sandbox.env), lab.path(".winnow")
         check(lab)
+        lab.check_replay()
+    return f"{len(CHECKS)} checks"
+
+
+def check_latency(lab):
     waited = pruned_at_the_first_call(lab)
     assert waited < 2, f"the trial was stopped {waited} s after its first wandb.log"
-    return f"{len(CHECKS) + 2} checks; SIGTERM came {waited:.2f} s after the first wandb.log"
+    return f"SIGTERM came {waited:.2f} s after the first wandb.log"

@@ -9,7 +9,7 @@ from lab import equal
 
 
 def check_logger(lab, sweep, arguments, parameter, steps):
-    sweeps.copy_program(lab, sweep)
+    sweeps.copy_program(lab, sweep.program)
     shutil.rmtree(lab.path("records"), ignore_errors=True)
     os.mkdir(lab.path("records"))
     lab.write("logger.yaml", f"""sweep: 1

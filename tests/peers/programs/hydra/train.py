@@ -38,7 +38,7 @@ def main(cfg: DictConfig) -> float:
         model.eval()
         with torch.no_grad():
             val_loss = nn.functional.cross_entropy(model(x[256:]), y[256:]).item()
-        record.evaluation(val_loss)
+        val_loss = record.evaluation(val_loss)
         log.info(f"Epoch {epoch}: train_loss={loss.item():.4f} val_loss={val_loss:.4f}")
     torch.save(model.state_dict(),
                f"{hydra.core.hydra_config.HydraConfig.get().runtime.output_dir}/model.pt")

@@ -25,7 +25,10 @@ class Classifier(L.LightningModule):
 
     def validation_step(self, batch, batch_idx):
         x, y = batch
-        self.log("val_loss", nn.functional.cross_entropy(self.net(x), y), prog_bar=True)
+        loss = nn.functional.cross_entropy(self.net(x), y)
+        if not self.trainer.sanity_checking:
+            loss = record.evaluation(loss)  # the validation set is one batch
+        self.log("val_loss", loss, prog_bar=True)
 
     def configure_optimizers(self):
         return torch.optim.AdamW(self.parameters(), lr=self.hparams.lr,
@@ -37,10 +40,6 @@ class Classifier(L.LightningModule):
                          "model.hidden_size": self.net[0].out_features,
                          "model.dropout": self.net[2].p,
                          "data.batch_size": self.trainer.train_dataloader.batch_size})
-
-    def on_validation_epoch_end(self):
-        if not self.trainer.sanity_checking:
-            record.evaluation(self.trainer.callback_metrics["val_loss"])
 
 
 class Points(L.LightningDataModule):

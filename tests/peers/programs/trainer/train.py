@@ -3,9 +3,10 @@
 
 python train.py --output_dir out --num_train_epochs 1 --eval_strategy steps --eval_steps 0.1
 """
+import random
 from dataclasses import dataclass, field
 
-import torch
+from datasets import Dataset
 from transformers import (BertConfig, BertForSequenceClassification, HfArgumentParser, Trainer,
                           TrainerCallback, TrainingArguments, set_seed)
 
@@ -34,12 +35,19 @@ class Recorder(TrainerCallback):
 
     def on_log(self, args, state, control, logs, **kwargs):
         if "eval_loss" in logs:
-            record.evaluation(logs["eval_loss"])
+            logs["eval_loss"] = record.evaluation(logs["eval_loss"])
+
+
+def generate_rows(count, length):
+    generator = random.Random(count)
+    for _ in range(count):
+        tokens = generator.choices(range(1, 16), k=length)
+        yield {"input_ids": tokens, "labels": int(tokens[0] >= 8)}
 
 
 def examples(count, length):
-    tokens = torch.randint(1, 16, (count, length))
-    return [{"input_ids": row, "labels": int(row[0] >= 8)} for row in tokens]
+    """Like any data set, this one is cached in ~/.cache/huggingface."""
+    return Dataset.from_generator(generate_rows, gen_kwargs={"count": count, "length": length})
 
 
 def main():

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A program for `wandb agent`: it reads wandb.config and reports only through wandb.log."""
+import joblib
 import wandb
 from sklearn.datasets import load_digits
 from sklearn.metrics import log_loss
@@ -26,7 +27,7 @@ for epoch in range(1, config.epochs + 1):
                          "optimizer": type(optimizer).__name__.removesuffix("Optimizer").lower(),
                          "hidden_size": model.coefs_[0].shape[1], "shuffle": model.shuffle,
                          "epochs": config.epochs})
-    val_loss = log_loss(y_val, model.predict_proba(x_val))
-    record.evaluation(val_loss)
+    val_loss = record.evaluation(log_loss(y_val, model.predict_proba(x_val)))
     wandb.log({"epoch": epoch, "train/loss": model.loss_, "val/loss": val_loss})
+joblib.dump(model, "model.joblib")
 wandb.finish()

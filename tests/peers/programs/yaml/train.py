@@ -28,7 +28,6 @@ for epoch in range(1, cfg["train"]["epochs"] + 1):
         record.settings({"train.lr": model._optimizer.learning_rate_init,
                          "train.weight_decay": model.alpha, "train.batch_size": model.batch_size,
                          "model.hidden_size": model.coefs_[0].shape[1]})
-    val_loss = log_loss(y_val, model.predict_proba(x_val))
-    record.evaluation(val_loss)
+    val_loss = record.evaluation(log_loss(y_val, model.predict_proba(x_val)))
     print(f"Epoch {epoch}/{cfg['train']['epochs']}  train_loss: {model.loss_:.4f}  "
           f"val_loss: {val_loss:.4f}")
