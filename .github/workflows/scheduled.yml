@@ -1,0 +1,42 @@
+# Checks that are too slow for the gate, or that depend on the newest versions of other projects.
+name: Scheduled
+
+on:
+  schedule:
+    - cron: '17 3 * * 1'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  peers:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    container:
+      image: debian:12
+      # The parts use namespaces, Apptainer and Slurm, and leave orphans for init to reap.
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: scripts/bootstrap.sh build web test all system
+      - run: scripts/peers.sh
+
+  thread-sanitizer:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    container:
+      image: debian:12
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: git config --system safe.directory '*'
+      - run: scripts/bootstrap.sh build web test all system
+      # GCC 12's ThreadSanitizer cannot start with the 32 bits of address randomisation that Ubuntu sets.
+      - run: echo 28 >/proc/sys/vm/mmap_rnd_bits
+      - run: scripts/build.sh tsan && ctest --preset tsan -j "$(nproc)"
