@@ -113,6 +113,8 @@ run: {{grace: 20s, checkpoint: {{path: {lab.path(name + "-checkpoints")}}}}}
 def check_apptainer(lab):
     image = build_image(lab)
     lab.env["APPTAINER_NO_MOUNT"] = "tmp,home"  # only winnow's binds make the files visible
+    # As for an ordinary user. Otherwise root requests every capability, and may lack one.
+    lab.env["APPTAINER_NO_PRIVS"] = "1"
     with slurm_pool(lab) as pool:
         for name, options in (("local", ["--slots", "2", "--cpus", "2"]), ("pool", pool)):
             equal(run_interrupted(lab, name, image, options), [121, 142])
