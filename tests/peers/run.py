@@ -23,15 +23,19 @@ def find_environment(name):
 
 def run_part(name, options):
     """Returns whether the part passed."""
+    part = parts.PARTS[name]
     try:
-        prefix = find_environment(parts.PARTS[name].environment)
+        prefix = find_environment(part.environment)
     except SystemExit as error:  # the other parts may have their environments
         print(f"{error}\nFAILED {name}", flush=True)
         return False
+    # One command runs a whole sweep, and each trial may import its framework.
+    deadline_s = 900 if part.gate else 3600
     start = time.monotonic()
     done = subprocess.run(
         [prefix / "bin/python", HERE / "run_part.py", name, *options], stdout=subprocess.PIPE,
-        text=True, env={**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}",
+        text=True, env={"WINNOW_TEST_DEADLINE_S": str(deadline_s), **os.environ,
+                        "PATH": f"{prefix}/bin:{os.environ['PATH']}",
                         "PYTHONPATH": str(ROOT / "tests/lib")})
     passed = done.returncode == 0
     print(f"{'ok' if passed else 'FAILED'} {name} ({time.monotonic() - start:.0f} s): "

@@ -26,8 +26,6 @@ def use_new_account(sandbox, home):
 
 def main(name, *options):
     part = parts.PARTS[name]
-    # One command runs a whole sweep, and each trial may import its framework.
-    lab.DEADLINE_S = 900.0 if part.gate else 3600.0
     os.environ.update(OFFLINE)
     sandbox = lab.Lab()
     remove_variables(sandbox, "WANDB_", "PYTHON")
