@@ -11,7 +11,7 @@ add_library(hook_bytes STATIC "${CMAKE_CURRENT_BINARY_DIR}/hook_bytes.c")
 add_module(agent_core engine mirror)
 target_link_libraries(agent_core PUBLIC core base)
 
-add_module(agent . batch follow machine prepare process)
+add_module(agent . batch files follow machine prepare process)
 target_sources(agent PRIVATE helper/stale_copies.c)
 target_link_libraries(agent PUBLIC agent_core metrics proto_wire packages http base_sys PkgConfig::uv
   PRIVATE flush_bytes hook_bytes PkgConfig::zlib ${CMAKE_DL_LIBS})

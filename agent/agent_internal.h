@@ -10,6 +10,8 @@
 #include "agent/checkpoint.h"
 #include "agent/depot.h"
 #include "agent/engine/agent_core.h"
+#include "agent/files/work_copy.h"
+#include "agent/files/write_watch.h"
 #include "agent/follow/follow.h"
 #include "agent/internal.h"
 #include "agent/machine/cpu_claim.h"
@@ -23,7 +25,6 @@
 #include "agent/process/poller.h"
 #include "agent/process/scratch.h"
 #include "agent/process/trial_log.h"
-#include "agent/process/write_watch.h"
 #include "agent/run_files.h"
 #include "agent/spool.h"
 #include "agent/tracking.h"
@@ -39,10 +40,6 @@
 #include "proto/codec.h"
 
 struct agent;
-struct capture;
-struct trial;
-struct trial_data;
-struct trial_inputs;
 
 /* How many processes the kernel has killed because memory was short. */
 struct oom_kills {
@@ -210,7 +207,7 @@ struct agent {
     bool dir_broken;    /* it cannot be made again, and that was logged */
     struct err failure; /* see agent_fail */
     uint32_t slots;
-    struct write_watches write_watches;
+    struct map_u64 write_watches;
     const struct lifetime *lifetime; /* as in agent_config */
     struct mono whole_job_start;     /* see agent_note_time_limit; 0 until then */
     uint64_t boot;
@@ -423,9 +420,6 @@ struct trial *trial_work_done(uv_work_t *work);
 
 /* ---- artifacts.c: files that an attempt leaves ---- */
 
-/* The working directory is as the program finds it, and nothing was written there in
- * the last tick of the clock that dates files. Blocks for one; any thread. */
-void artifacts_settle(struct trial *trial);
 /* Adds lines about files that are missing to the attempt's log. */
 void artifacts_warn(struct trial *trial, struct str lines);
 void trial_set_tag(struct trial *trial, const char *name, const char *value);
@@ -434,8 +428,6 @@ void trial_set_tag(struct trial *trial, const char *name, const char *value);
 size_t artifacts_deposit(struct agent *agent,
                          struct capture *capture,
                          struct agent_file *files);
-/* The program is about to be started. */
-void artifacts_from_now(struct trial *trial);
 /* The program is gone: takes what it left, then calls trial_over, perhaps at once. */
 void artifacts_end(struct trial *trial);
 /* Who waits for a file to be taken; `why` says why it was not, NULL: it was. Not called

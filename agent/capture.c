@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* capture.c – files of a trial become the agent's.
  *
- * Owns: the walk, the copy with its hash, what is said of files that are left out.
- * Knows: that the trial may have put anything there: links that lead outside, pipes,
- * devices, names that are no text, files that grow while they are read.
- * Does not know: reports, the depot's size, who wants the files.
- *
- * Nothing outside the folder is ever read (base/sys/beneath.h).
+ * A trial may have put anything there: pipes, devices, names that are no text, files
+ * that grow while they are read.
  *
  * _GNU_SOURCE for FICLONE's header. */
 #define _GNU_SOURCE
@@ -23,19 +19,11 @@
 #include <unistd.h>
 
 #include "agent/depot.h"
-#include "base/glob.h"
-#include "base/limits.h"
-#include "base/mem.h"
-#include "base/owned.h"
-#include "base/str.h"
-#include "base/sys/beneath.h"
-#include "base/sys/dir.h"
+#include "agent/process/directories.h"
 #include "base/sys/fsx.h"
 #include "base/sys/read_at.h"
 #include "core/entry.h"
 #include "core/work_files.h"
-#include "package/package.h"
-#include "package/show.h"
 
 #define CHUNK_BYTES ((size_t)256 * 1024)
 /* A file that changes while it is copied is copied again so often. */
@@ -43,27 +31,6 @@
 /* Lines about single files; the rest is counted. */
 #define SAID_BYTES_MAX ((size_t)8 * 1024)
 #define SAID_MAX       20
-/* Entries looked at for patterns: a data set beside the program is not searched for
- * ever. */
-#define ENTRIES_MAX 1000000u
-
-enum {
-    OPEN_FILE = O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
-    OPEN_DIR = O_RDONLY | O_DIRECTORY | O_CLOEXEC
-};
-
-/* A folder whose files are taken. */
-struct tree {
-    struct capture *capture;
-    int root;                            /* open folder */
-    const char *path;                    /* of the root, if there is a filter */
-    const char *as;                      /* its name among the artifacts, "" for none */
-    bool own;                            /* files may be moved out of it */
-    const struct capture_filter *filter; /* NULL: everything counts */
-    VEC(char *) waiting; /* folders below root that were not looked at; "" is root */
-    VEC(char *) movable; /* files that go last: links may lead to them */
-    size_t entries;      /* looked at */
-};
 
 /* ---- words ------------------------------------------------------------------------
  */
@@ -100,11 +67,6 @@ static void leave_out_errno(struct capture *c, const char *path, const char *why
     struct err err = { 0 };
     err_set_errno(&err, errno, "%s", why);
     leave_out(c, path, err.msg);
-}
-
-const char *capture_name_fault(const char *path)
-{
-    return entry_name_fault(ENTRY_FILE, str_from(path));
 }
 
 /* ---- bytes ------------------------------------------------------------------------
@@ -145,14 +107,6 @@ static enum err_code read_into(
     }
 }
 
-static bool is_unchanged(const struct stat *a, const struct stat *b)
-{
-    return a->st_size == b->st_size && a->st_mtim.tv_sec == b->st_mtim.tv_sec
-           && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec
-           && a->st_ctim.tv_sec == b->st_ctim.tv_sec
-           && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
-}
-
 static int64_t changed_ms(const struct stat *status)
 {
     return (int64_t)status->st_mtim.tv_sec * 1000 + status->st_mtim.tv_nsec / 1000000;
@@ -184,7 +138,7 @@ copy_steady(struct capture *c, int from, struct captured *file, struct err *err)
             return code;
         }
         file->time_ms = changed_ms(&before);
-        if (fstat(from, &after) == 0 && is_unchanged(&before, &after)) {
+        if (fstat(from, &after) == 0 && stat_is_same(&before, &after)) {
             return ERR_OK;
         }
     }
@@ -216,8 +170,6 @@ static void file_add(struct capture *c,
         captured_fini(file);
         return;
     }
-    map_str_set(&c->names, str_from(file->path), NULL);
-
     vec_push(&c->files, *file);
 }
 
@@ -261,7 +213,7 @@ static enum err_code
 stage_or_hash(struct capture *c, struct captured *file, struct err *err)
 {
     struct stat status = { 0 };
-    AUTO_FD int fd = open(file->kept, OPEN_FILE | O_NOFOLLOW);
+    AUTO_FD int fd = open(file->kept, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0 || fstat(fd, &status) != 0) {
         return err_set_errno(err, errno, "cannot be read");
     }
@@ -288,11 +240,11 @@ static void file_copy(struct capture *c, int fd, const char *path)
 }
 
 /* Nobody else has the file: it goes as it is. False: it could not be moved. */
-static bool file_move(struct capture *c, int root, const char *below, const char *path)
+static bool file_move(struct capture *c, const char *from, const char *path)
 {
     struct captured file = file_named(c, path);
     struct err err = { 0 };
-    if (renameat(root, below, AT_FDCWD, file.kept) != 0) {
+    if (rename(from, file.kept) != 0) {
         mem_free(mem_take(&file.kept));
         captured_fini(&file);
         return false;
@@ -302,212 +254,29 @@ static bool file_move(struct capture *c, int root, const char *below, const char
     return true;
 }
 
-/* ---- the walk ---------------------------------------------------------------------
- */
-
-static char *path_below(const char *folder, const char *name)
+/* Nobody changes it while it has several names. False: it could not be linked. */
+static bool file_link(struct capture *c, int fd, const char *path)
 {
-    return folder[0] == '\0' ? mem_strdup(name) : mem_printf("%s/%s", folder, name);
-}
-
-/* A link is followed to a file, if that lies below the root too. */
-static void take_linked(struct tree *tree, const char *below, const char *path)
-{
+    AUTO_FREE char *from = mem_printf("/proc/self/fd/%d", fd);
+    struct captured file = file_named(c, path);
     struct stat status;
-    AUTO_FD int fd = beneath_open(tree->root, below, OPEN_FILE);
-    if (fd < 0) {
-        if (errno == EXDEV || errno == ELOOP) {
-            leave_out(tree->capture, path,
-                      "is a symlink that points outside its directory: not followed");
-        } else {
-            leave_out_errno(tree->capture, path,
-                            "is a symlink that cannot be followed");
-        }
-    } else if (fstat(fd, &status) == 0 && S_ISREG(status.st_mode)) {
-        file_copy(tree->capture, fd, path);
-    } else {
-        leave_out(tree->capture, path,
-                  "is a symlink to something other than a regular file");
+    if (fstat(fd, &status) != 0 || !is_for_staging(c, &status)
+        || !stage_file(c, from, false, &file)) {
+        captured_fini(&file);
+        return false;
     }
+    file.size = (uint64_t)status.st_size;
+    file.time_ms = changed_ms(&status);
+    file_add(c, &file, ERR_OK, NULL);
+    return true;
 }
 
-static void take_file(struct capture *c, int root, const char *below, const char *path)
+static void file_write(struct capture *c, const char *text, const char *path)
 {
-    AUTO_FD int fd = beneath_open(root, below, OPEN_FILE);
-    if (fd < 0) {
-        leave_out_errno(c, path, "cannot be read");
-    } else {
-        file_copy(c, fd, path);
-    }
-}
-
-static void take_movable(struct tree *tree)
-{
-    for (size_t i = 0; i < tree->movable.len; i++) {
-        AUTO_FREE char *below = tree->movable.ptr[i];
-        AUTO_FREE char *path = path_below(tree->as, below);
-        if (!file_move(tree->capture, tree->root, below, path)) {
-            take_file(tree->capture, tree->root, below, path);
-        }
-    }
-    vec_fini(&tree->movable);
-}
-
-static bool filter_reaches(const struct capture_filter *filter, const char *below)
-{
-    for (size_t i = 0; i < filter->patterns_len; i++) {
-        if (glob_reaches(str_from(filter->patterns[i]), str_from(below))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* By the change of the inode: a file may have been given an older date. But the inodes
- * of a working copy's data also change when another copy links to them. */
-static bool filter_takes(const struct capture_filter *filter,
-                         const char *below,
-                         const struct stat *status)
-{
-    const struct timespec *at =
-        status->st_nlink > 1 && filter->may_move ? &status->st_mtim : &status->st_ctim;
-    bool fresh =
-        at->tv_sec > filter->since.tv_sec
-        || (at->tv_sec == filter->since.tv_sec && at->tv_nsec >= filter->since.tv_nsec);
-    for (size_t i = 0; fresh != filter->older && i < filter->patterns_len; i++) {
-        if (glob_match(str_from(filter->patterns[i]), str_from(below))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Whether the tree wants it at all. */
-static bool
-entry_counts(const struct tree *tree, const char *below, const struct stat *status)
-{
-    if (tree->filter == NULL) {
-        return true;
-    }
-    AUTO_FREE char *path = path_below(tree->path, below);
-    return S_ISDIR(status->st_mode)
-               ? filter_reaches(tree->filter, below) && !entry_is_home(path)
-               : filter_takes(tree->filter, below, status) && !entry_is_database(path);
-}
-
-static void
-take_entry(struct tree *tree, int folder, const char *name, const char *below)
-{
-    struct capture *c = tree->capture;
-    struct stat status;
-    AUTO_FREE char *path = path_below(tree->as, below);
-    const char *fault = capture_name_fault(path);
-    if (fstatat(folder, name, &status, AT_SYMLINK_NOFOLLOW) != 0
-        || !entry_counts(tree, below, &status)) {
-        return; /* gone meanwhile, or none of ours */
-    }
-    if (fault == NULL && S_ISDIR(status.st_mode)) {
-        char *copy = mem_strdup(below);
-        vec_push(&tree->waiting, copy);
-    } else if (fault != NULL) {
-        leave_out(c, path, fault);
-    } else if (map_str_has(&c->names, str_from(path))) {
-        return; /* another source had it first */
-    } else if (c->files.len + tree->movable.len >= c->files_max) {
-        leave_out(c, path, "exceeds the limit on the number of files per attempt");
-    } else if (S_ISREG(status.st_mode)) {
-        if (tree->own && status.st_nlink == 1) {
-            char *copy = mem_strdup(below);
-            vec_push(&tree->movable, copy);
-        } else {
-            take_file(c, tree->root, below, path);
-        }
-    } else if (S_ISLNK(status.st_mode)) {
-        take_linked(tree, below, path);
-    } else {
-        leave_out(c, path, "is not a regular file");
-    }
-}
-
-static void take_folder(struct tree *tree, const char *below)
-{
-    int fd = beneath_open(tree->root, below[0] == '\0' ? "." : below, OPEN_DIR);
-    AUTO_DIR struct dir dir = dir_from_fd(fd);
-    if (dir.error != 0) {
-        leave_out_errno(tree->capture, below, "is a directory that cannot be read");
-        return;
-    }
-    while (dir_next(&dir) && !is_cancelled(tree->capture)
-           && tree->entries < ENTRIES_MAX) {
-        tree->entries++;
-        AUTO_FREE char *one = path_below(below, dir.name);
-        take_entry(tree, dir.fd, dir.name, one);
-    }
-}
-
-static void take_tree(struct tree *tree)
-{
-    char *root = mem_strdup("");
-    vec_push(&tree->waiting, root);
-    while (tree->waiting.len > 0) {
-        AUTO_FREE char *below = vec_pop(&tree->waiting);
-        take_folder(tree, below);
-    }
-    vec_fini(&tree->waiting);
-    take_movable(tree);
-    if (tree->entries >= ENTRIES_MAX) {
-        strbuf_addf(&tree->capture->said,
-                    "only the first %u files were searched for artifacts\n",
-                    ENTRIES_MAX);
-    }
-}
-
-/* ---- all of it --------------------------------------------------------------------
- */
-
-static int by_path(const void *a, const void *b)
-{
-    const struct captured *x = a;
-    const struct captured *y = b;
-    return strcmp(x->path, y->path);
-}
-
-static void finish(struct capture *c)
-{
-    if (c->files.len > 1) {
-        qsort(c->files.ptr, c->files.len, sizeof *c->files.ptr, by_path);
-    }
-    if (c->left_out > SAID_MAX) {
-        strbuf_addf(&c->said, "… and %zu more artifacts were skipped\n",
-                    c->left_out - SAID_MAX);
-    }
-}
-
-void capture_folder(struct capture *capture, const char *folder)
-{
-    AUTO_FD int root = open(folder, OPEN_DIR | O_NOFOLLOW);
-    struct tree tree = { .capture = capture, .root = root, .as = "", .own = true };
-    if (root >= 0) {
-        take_tree(&tree);
-        finish(capture);
-    }
-}
-
-void capture_matching(struct capture *capture,
-                      const char *folder,
-                      const struct capture_filter *filter)
-{
-    AUTO_FD int root = open(folder, OPEN_DIR);
-    struct tree tree = { .capture = capture,
-                         .root = root,
-                         .path = folder,
-                         .as = "",
-                         .filter = filter,
-                         .own = filter->may_move };
-    if (root >= 0) {
-        take_tree(&tree);
-        finish(capture);
-    }
+    struct captured file = file_named(c, path);
+    struct err err = { 0 };
+    enum err_code code = overlay_write(file.kept, str_from(text), &err);
+    file_add(c, &file, code == ERR_OK ? stage_or_hash(c, &file, &err) : code, &err);
 }
 
 /* Whether one more file may come; says so when not. */
@@ -520,46 +289,98 @@ static bool has_place(struct capture *c, const char *path)
     return true;
 }
 
+/* ---- a manifest ---- */
+
+static void take_artifact(struct capture *c, const struct planned_artifact *artifact)
+{
+    const struct trial_file *file = artifact->file;
+    const char *name = artifact->name;
+    if (file->content == NULL) {
+        file_write(c, file->link, name);
+        return;
+    }
+    /* Every trial keeps these, and a hash saves the upload of equal ones. */
+    c->is_deduplicated = file->place == PLACE_ARTIFACTS;
+    if (artifact->method == METHOD_MOVE && file_move(c, file->path, name)) {
+        return;
+    }
+    AUTO_FD int fd = trial_file_open(file);
+    if (fd < 0 && errno != ENOENT) { /* a declared output has been moved, for example */
+        leave_out_errno(c, name, "cannot be read");
+    } else if (fd >= 0
+               && (artifact->method != METHOD_HARD_LINK || !file_link(c, fd, name))) {
+        file_copy(c, fd, name);
+    }
+}
+
+struct kept_files capture_manifest(struct capture *capture,
+                                   const struct trial_manifest *manifest,
+                                   const struct sweep_spec *keeping)
+{
+    CLEANUP(artifact_plan_fini)
+    artifact_plan plan = artifact_plan_make(manifest, keeping);
+    struct kept_files kept = { .planned = 0 };
+    for (size_t i = 0; i < plan.len; i++) {
+        const struct planned_artifact *artifact = &plan.ptr[i];
+        size_t before = capture->files.len;
+        if (artifact->fault != NULL) {
+            leave_out(capture, artifact->file->name, artifact->fault);
+        } else if (has_place(capture, artifact->name)) {
+            take_artifact(capture, artifact);
+        }
+        bool is_lost = artifact->group != GROUP_NAMED && capture->files.len == before;
+        kept.planned += artifact->group != GROUP_NAMED;
+        kept.lost_checkpoint |= is_lost && artifact->group == GROUP_CHECKPOINT;
+        if (is_lost && kept.lost++ == 0) {
+            kept.first_lost = show_path(artifact->file->name);
+        }
+    }
+    if (capture->left_out > SAID_MAX) {
+        strbuf_addf(&capture->said, "… and %zu more artifacts were skipped\n",
+                    capture->left_out - SAID_MAX);
+    }
+    if (manifest->err.code != ERR_OK) {
+        capture->left_out++;
+        strbuf_addf(&capture->said, "artifacts may be missing: %s\n",
+                    manifest->err.msg);
+    }
+    return kept;
+}
+
+/* ---- what a running program logs ---- */
+
+static void take_directory(struct capture *c, int fd, const char *as)
+{
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    AUTO_FREE char *dir = mem_printf("/proc/self/fd/%d", fd);
+    manifest_add_tree(&manifest, (struct file_search){ PLACE_ARTIFACTS, FILE_CREATED,
+                                                       dir, .name = as });
+    capture_manifest(c, &manifest, NULL);
+}
+
 void capture_open(struct capture *capture, int fd, const char *as)
 {
     struct stat status;
     bool known = fstat(fd, &status) == 0;
     bool folder = known && S_ISDIR(status.st_mode);
-    const char *fault = folder && as[0] == '\0' ? NULL : capture_name_fault(as);
+    const char *fault =
+        folder && as[0] == '\0' ? NULL : entry_name_fault(ENTRY_FILE, str_from(as));
     if (!known) {
         leave_out_errno(capture, as, "cannot be read");
     } else if (fault != NULL) {
         leave_out(capture, as, fault);
     } else if (folder) {
-        struct tree tree = { .capture = capture, .root = fd, .as = as };
-        take_tree(&tree);
+        take_directory(capture, fd, as);
     } else if (!S_ISREG(status.st_mode)) {
         leave_out(capture, as, "is not a regular file");
     } else if (has_place(capture, as)) {
         file_copy(capture, fd, as);
     }
-    finish(capture);
-}
-
-void capture_shared(struct capture *capture, int fd, const char *as)
-{
-    AUTO_FREE char *from = mem_printf("/proc/self/fd/%d", fd);
-    struct captured file = file_named(capture, as);
-    struct stat status;
-    if (fstat(fd, &status) == 0 && is_for_staging(capture, &status)
-        && stage_file(capture, from, false, &file)) {
-        file.size = (uint64_t)status.st_size;
-        file.time_ms = changed_ms(&status);
-        file_add(capture, &file, ERR_OK, NULL);
-    } else {
-        captured_fini(&file);
-        capture_open(capture, fd, as);
-    }
 }
 
 void capture_own(struct capture *capture, const char *path, const char *as)
 {
-    if (has_place(capture, as) && !file_move(capture, AT_FDCWD, path, as)) {
+    if (has_place(capture, as) && !file_move(capture, path, as)) {
         leave_out_errno(capture, as, "cannot be stored");
     }
 }
@@ -569,7 +390,7 @@ enum err_code capture_hashed(struct capture *capture,
                              const struct captured *file,
                              struct err *err)
 {
-    const char *fault = capture_name_fault(file->path);
+    const char *fault = entry_name_fault(ENTRY_FILE, str_from(file->path));
     if (fault != NULL) {
         return err_set(err, ERR_INVALID, "it %s", fault);
     }
@@ -602,7 +423,7 @@ void capture_init(struct capture *capture,
         .dir = dir,
         .id = id,
         .room = room,
-        .files_max = ARTIFACTS_PER_ATTEMPT_MAX,
+        .files_max = SIZE_MAX,
         .cancelled = cancelled,
     };
     strbuf_init(&capture->said, SAID_BYTES_MAX);
@@ -611,7 +432,6 @@ void capture_init(struct capture *capture,
 void capture_fini(struct capture *capture)
 {
     vec_fini_all(&capture->files, captured_fini);
-    map_str_fini(&capture->names);
     vec_destroy_all(&capture->staging, mem_free);
     strbuf_fini(&capture->said);
 }

@@ -11,12 +11,13 @@
 #include <stdatomic.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <time.h>
 
+#include "agent/files/artifact_plan.h"
 #include "base/map.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
 #include "package/blob.h"
+#include "package/show.h"
 
 struct captured {
     char *path; /* below the run's artifacts */
@@ -30,11 +31,10 @@ struct capture {
     const char *dir;              /* for the bytes; borrowed */
     uint64_t id;                  /* names files there; no other capture has it */
     uint64_t room;                /* bytes that may come there */
-    size_t files_max;             /* … and files; capture_init sets the maximum */
+    size_t files_max;             /* … and files; capture_init sets no limit */
     const atomic_bool *cancelled; /* true: end soon */
-    VEC(struct captured) files;   /* by path */
-    struct map_str names;         /* their paths */
-    struct strbuf said;           /* lines for people: what was left out, and why */
+    VEC(struct captured) files;
+    struct strbuf said; /* lines for people: what was left out, and why */
     size_t left_out;
     struct err no_space; /* names the first file that was left out for lack of space */
     size_t made;         /* files begun in dir */
@@ -44,15 +44,6 @@ struct capture {
     bool stages_in_home;   /* the first one is there */
     bool is_deduplicated;  /* the next files are hashed unless they are staged there */
     const char *staged_in; /* the least preferred one that was used; NULL: none */
-};
-
-/* Which files of a folder count. */
-struct capture_filter {
-    const char *const *patterns; /* base/glob.h */
-    size_t patterns_len;
-    struct timespec since; /* changed then or later, by the clock of the system */
-    bool older;            /* take the files changed before `since` instead */
-    bool may_move;         /* the directory is a working copy */
 };
 
 void capture_init(struct capture *capture,
@@ -65,22 +56,21 @@ void capture_fail(struct capture *capture, const char *path, const struct err *e
 /* Removes what nobody took over. */
 void capture_fini(struct capture *capture);
 
-/* Everything below the folder, which is the agent's own and removed later: files are
- * moved where possible. */
-void capture_folder(struct capture *capture, const char *folder);
+/* What became of the files in a working copy and a checkpoint directory. */
+struct kept_files {
+    size_t planned, lost;
+    struct shown first_lost;
+    bool lost_checkpoint;
+};
 
-/* What the filter names below the folder. */
-void capture_matching(struct capture *capture,
-                      const char *folder,
-                      const struct capture_filter *filter);
+/* Carries out artifact_plan_make. */
+struct kept_files capture_manifest(struct capture *capture,
+                                   const struct trial_manifest *manifest,
+                                   const struct sweep_spec *keeping);
 
 /* A file, or a folder with everything below, open for reading, under the name `as`
  * (which may be "" for a folder). It may change meanwhile. */
 void capture_open(struct capture *capture, int fd, const char *as);
-
-/* An open file that stays where it is, and that nobody changes while it has several
- * names. A large one is staged as a hard link. */
-void capture_shared(struct capture *capture, int fd, const char *as);
 
 /* A file of the agent's own, which is moved, under the name `as`. */
 void capture_own(struct capture *capture, const char *path, const char *as);
@@ -91,8 +81,5 @@ enum err_code capture_hashed(struct capture *capture,
                              const char *path,
                              const struct captured *file,
                              struct err *err) MUST_USE;
-
-/* Why a name cannot be that of an artifact: NULL when it can. */
-const char *capture_name_fault(const char *path);
 
 #endif

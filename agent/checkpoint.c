@@ -23,7 +23,6 @@
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
 #include "base/sys/remove_later.h"
-#include "base/sys/walk.h"
 #include "core/work_files.h"
 
 /* Of folders that are being removed. */
@@ -150,24 +149,32 @@ enum err_code checkpoint_take(struct agent *agent,
     return ERR_OK;
 }
 
+static struct trial_manifest list_files(const char *dir, size_t entries_max)
+{
+    struct trial_manifest manifest = { .workdir = NULL };
+    manifest_add_tree(&manifest,
+                      (struct file_search){ PLACE_CHECKPOINT, FILE_CREATED, dir,
+                                            .entries_max = entries_max });
+    return manifest;
+}
+
 enum err_code checkpoint_unshare(const char *dir, struct err *err)
 {
     AUTO_FREE char *copy = mem_printf("%s.copy", dir);
-    AUTO_WALK struct walk walk = walk_open(dir);
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = list_files(dir, 0);
     enum err_code code = ERR_OK;
-    while (code == ERR_OK && walk_next(&walk)) {
-        const struct stat *status = &walk.status;
-        if (!S_ISREG(status->st_mode) || status->st_nlink == 1
-            || status->st_size < STAGED_BYTES_MIN) {
+    for (size_t i = 0; code == ERR_OK && i < manifest.files.len; i++) {
+        const struct trial_file *file = manifest.files.ptr[i];
+        if (file->is_link || !file->has_other_names || file->size < STAGED_BYTES_MIN) {
             continue;
         }
-        const struct timespec times[] = { status->st_atim, status->st_mtim };
+        const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, file->modified };
         unlink(copy);
-        code = fsx_copy_file(walk.path, copy, err);
+        code = fsx_copy_file(file->path, copy, err);
         if (code == ERR_OK
             && (utimensat(AT_FDCWD, copy, times, 0) != 0
-                || rename(copy, walk.path) != 0)) {
-            code = err_set_errno(err, errno, "cannot replace '%s'", walk.path);
+                || rename(copy, file->path) != 0)) {
+            code = err_set_errno(err, errno, "cannot replace '%s'", file->path);
         }
     }
     unlink(copy);
@@ -177,53 +184,28 @@ enum err_code checkpoint_unshare(const char *dir, struct err *err)
 /* ---- changes ---- */
 
 /* Small files count by content: saving the same state again is no progress. */
-static uint64_t file_digest(const char *path, const struct stat *status)
+static uint64_t file_digest(const struct trial_file *file)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(DIGEST_FILE_BYTES_MAX);
-    if (!S_ISREG(status->st_mode) || status->st_size > DIGEST_FILE_BYTES_MAX
-        || fsx_read_file(path, &text, NULL) != ERR_OK) {
+    if (file->content == NULL || file->size > DIGEST_FILE_BYTES_MAX
+        || fsx_read_file(file->path, &text, NULL) != ERR_OK) {
         strbuf_reset(&text);
-        strbuf_addf(&text, "%lld %lld.%ld", (long long)status->st_size,
-                    (long long)status->st_mtim.tv_sec, status->st_mtim.tv_nsec);
+        strbuf_addf(&text, "%llu %lld.%ld", (unsigned long long)file->size,
+                    (long long)file->modified.tv_sec, file->modified.tv_nsec);
     }
-    return str_hash64(strbuf_str(&text));
-}
-
-struct digest {
-    uint64_t sum; /* independent of the order of entries */
-    size_t entries;
-    VEC(char *) dirs; /* still to be listed */
-};
-
-static void digest_dir(struct digest *digest, const char *path)
-{
-    AUTO_DIR struct dir dir = dir_open(path);
-    while (digest->entries < DIGEST_ENTRIES_MAX && dir_next(&dir)) {
-        AUTO_FREE char *one = fsx_path_join(path, dir.name);
-        struct stat status;
-        if (lstat(one, &status) != 0) {
-            continue;
-        }
-        digest->entries++;
-        if (S_ISDIR(status.st_mode)) {
-            vec_push(&digest->dirs, mem_strdup(one));
-        } else {
-            digest->sum += (str_hash64(str_from(one)) | 1) * file_digest(one, &status);
-        }
-    }
+    return (str_hash64(str_from(file->path)) | 1) * str_hash64(strbuf_str(&text));
 }
 
 uint64_t checkpoint_digest(const char *dir)
 {
-    struct digest digest = { .sum = 0 };
-    digest_dir(&digest, dir);
-    while (digest.dirs.len > 0) {
-        AUTO_FREE char *below = digest.dirs.ptr[--digest.dirs.len];
-        digest_dir(&digest, below);
+    CLEANUP(trial_manifest_fini)
+    struct trial_manifest manifest = list_files(dir, DIGEST_ENTRIES_MAX);
+    uint64_t sum = 0; /* independent of the order of entries */
+    for (size_t i = 0; i < manifest.files.len; i++) {
+        sum += file_digest(manifest.files.ptr[i]);
     }
-    vec_fini(&digest.dirs);
     /* What is too large to compare counts as changed. */
-    return digest.entries < DIGEST_ENTRIES_MAX ? digest.sum : (uint64_t)clock_mono().ns;
+    return manifest.err.code != ERR_TOOBIG ? sum : (uint64_t)clock_mono().ns;
 }
 
 /* ---- dropping ---- */

@@ -6,7 +6,6 @@
 #include "agent/internal.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -84,21 +83,6 @@ static enum err_code add_artifact(struct capture *capture,
 
 /* ---- in a shared directory ---- */
 
-static enum err_code copy_file(const char *from, const char *to, struct err *err)
-{
-    struct stat status;
-    struct blob_hash hash;
-    uint64_t size = 0;
-    AUTO_FD int fd = open(from, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0 || fstat(fd, &status) != 0) {
-        return err_set_errno(err, errno, "cannot read '%s'", from);
-    }
-    enum err_code code = blob_copy_fd(fd, to, &hash, &size, err);
-    return code == ERR_OK && chmod(to, status.st_mode & 0777) != 0
-               ? err_set_errno(err, errno, "cannot set the mode of '%s'", to)
-               : code;
-}
-
 static bool is_link(const char *path)
 {
     struct stat status;
@@ -119,7 +103,7 @@ static enum err_code move_or_copy(const char *from, const char *to, struct err *
         return code;
     }
     if (!list.is_directory) {
-        return copy_file(from, to, err);
+        return fsx_copy_file(from, to, err);
     }
     code = fsx_mkdirs(to, 0777, err);
     for (size_t i = 0; i < list.entries.len && code == ERR_OK; i++) {
@@ -127,7 +111,7 @@ static enum err_code move_or_copy(const char *from, const char *to, struct err *
         AUTO_FREE char *source = fsx_path_join(from, entry->path);
         AUTO_FREE char *target = fsx_path_join(to, entry->path);
         code = entry->is_directory ? fsx_mkdirs(target, 0777, err)
-                                   : copy_file(source, target, err);
+                                   : fsx_copy_file(source, target, err);
     }
     return code;
 }

@@ -9,14 +9,32 @@
 #include "base/json.h"
 #include "core/states.h"
 
+struct capture;
+struct trial;
+struct trial_manifest;
 struct trial_writes;
+
+/* ---- attempt_files.c: makes an attempt's manifest, and passes it to its readers. */
+
+struct attempt_files;
+
+/* The working directory is as the program finds it, and nothing was written there in
+ * the last tick of the clock that dates files. Blocks for one; any thread. */
+void attempt_files_settle(struct trial *trial);
+/* The program is about to be started. */
+void attempt_files_begin(struct trial *trial);
+/* The program has exited. NULL: nothing needs its manifest. */
+struct attempt_files *attempt_files_create(struct trial *trial) MUST_USE;
+/* Blocking; any thread. */
+void attempt_files_take(struct attempt_files *files, struct capture *capture);
+/* After the captured files have been reported. */
+void attempt_files_report(struct attempt_files *files, const struct capture *capture);
+/* NULL allowed. */
+void attempt_files_destroy(struct attempt_files *files);
 
 /* ---- declared_outputs.c: takes the files and directories that a sweep lists in
  * `outputs` from an attempt's working copy (core/output_names.h). Blocking; any thread.
  */
-
-struct capture;
-struct trial;
 
 /* Before the program starts: removes what the project has under the outputs' names, so
  * that it is never taken for a result, and creates their parent directories. */
@@ -217,26 +235,6 @@ void trial_wandb_variables(const struct trial_env *env,
 /* Checks the parameters in wandb.config, and at the program's end, reports warnings. */
 void trial_wandb_report(struct trial *trial);
 
-/* ---- work_files.c: captures the files that an attempt added or changed in its working
- * copy, and that the sweep file does not name, and those in its checkpoint directory
- * (core/work_files.h). Blocking; any thread. */
-
-struct work_files {
-    size_t written;  /* files found, whether or not they were captured */
-    char *discarded; /* a warning that names the others; owned; NULL: there are none */
-};
-
-/* Whether its checkpoint is to be kept. On the loop's thread, after the attempt. */
-bool work_files_need_checkpoint(const struct trial *trial);
-/* Leaves the files, because another attempt may still resume from them. */
-void work_files_take_checkpoint(const struct trial *trial,
-                                struct capture *capture,
-                                struct work_files *result);
-/* Moves files out of the copy, so it comes after everything else that reads them. */
-void work_files_take(const struct trial *trial,
-                     struct capture *capture,
-                     struct work_files *result);
-
 /* ---- shared_files.c: warns of files that several trials write. */
 
 /* Before the program starts. Only a sweep's first trials are watched. */
@@ -245,9 +243,14 @@ void shared_files_begin(struct trial *trial);
 void shared_files_check_copy(struct trial *trial);
 /* After an attempt: whether there is anything to read. */
 bool shared_files_end(struct trial *trial, struct trial_writes *writes);
+/* Adds what a watched attempt changed outside its copy. Blocking; any thread. */
+void shared_files_list(const struct trial *trial, struct trial_manifest *manifest);
 /* Before files are moved out of the copy. Blocking; any thread. */
-void shared_files_read(const struct trial *trial, struct trial_writes *writes);
+void shared_files_read(const struct trial *trial,
+                       const struct trial_manifest *manifest,
+                       struct trial_writes *writes);
 void shared_files_report(struct trial *trial,
+                         const struct trial_manifest *manifest,
                          struct trial_writes *writes,
                          const struct capture *capture);
 

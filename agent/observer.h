@@ -5,6 +5,10 @@
 #ifndef AGENT_OBSERVER_H
 #define AGENT_OBSERVER_H
 
+#include <time.h>
+
+struct trial_manifest;
+
 /* Borrowed for the call. */
 struct trial_directories {
     const char *work;
@@ -12,8 +16,10 @@ struct trial_directories {
     const char *checkpoint; /* NULL: none */
     const char *top;        /* of the project, as the trial sees it */
     const char *original;   /* the same, or the directory that it is a copy of */
-    const char *above;      /* the private tree around a copy; NULL: none */
     const char *run_id;
+    /* After the exit: */
+    const struct trial_manifest *manifest;
+    struct timespec since; /* its start, by the clock that dates files */
 };
 
 /* The callbacks run on the agent's loop. */

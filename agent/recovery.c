@@ -91,30 +91,23 @@ static void capture_run(uv_work_t *work)
     if (marker == NULL) {
         return;
     }
-    const json_t *list = json_object_get(marker, "patterns");
-    size_t len = json_array_size(list);
-    AUTO_FREE const char **patterns = mem_alloc_array(len, sizeof *patterns);
-    for (size_t i = 0; i < len; i++) {
-        patterns[i] = text_or(json_string_value(json_array_get(list, i)), "");
-    }
-    struct capture_filter filter = {
-        .patterns = patterns,
-        .patterns_len = len,
-        .since = { .tv_sec = json_int(marker, "since_s"),
-                   .tv_nsec = json_int(marker, "since_ns") },
-    };
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    const json_t *patterns = json_object_get(marker, "patterns");
     const char *artifacts_dir = json_text(marker, "artifacts_dir");
     const char *work_dir = json_text(marker, "work_dir");
-    /* Copied, not moved: this process may be interrupted too. */
-    AUTO_FD int fd = open(artifacts_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd >= 0) {
-        capture_open(&recovery->capture, fd, "");
+    for (size_t i = 0; i < json_array_size(patterns); i++) {
+        vec_push(&manifest.patterns,
+                 text_or(json_string_value(json_array_get(patterns, i)), ""));
     }
-    if (len > 0) {
-        capture_matching(&recovery->capture, work_dir, &filter);
-    }
-    recovery->complete = fd >= 0 && (len == 0 || fsx_is_dir(work_dir))
-                         && recovery->capture.left_out == 0;
+    /* Not as temporary files, which are moved: this process may be interrupted too. */
+    manifest_add_tree(&manifest, (struct file_search){ PLACE_ARTIFACTS, FILE_CREATED,
+                                                       .dir = artifacts_dir });
+    manifest_add_matches(
+        &manifest, work_dir,
+        (struct timespec){ json_int(marker, "since_s"), json_int(marker, "since_ns") });
+    capture_manifest(&recovery->capture, &manifest, NULL);
+    recovery->complete = fsx_is_dir(artifacts_dir) && recovery->capture.left_out == 0
+                         && (manifest.patterns.len == 0 || fsx_is_dir(work_dir));
 }
 
 static void deliver(struct recovery *recovery)
@@ -168,14 +161,8 @@ static void capture_done(uv_work_t *work, int status)
 
 static void recovery_free(struct recovery *recovery)
 {
-    while (recovery->markers.len > 0) {
-        mem_free(vec_pop(&recovery->markers));
-    }
-    while (recovery->leftovers.len > 0) {
-        mem_free(vec_pop(&recovery->leftovers));
-    }
-    vec_fini(&recovery->markers);
-    vec_fini(&recovery->leftovers);
+    vec_destroy_all(&recovery->markers, mem_free);
+    vec_destroy_all(&recovery->leftovers, mem_free);
     mem_free(recovery);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* run_files.c – see run_files.h. An attempt has few thousand files at most
- * (ARTIFACTS_PER_ATTEMPT_MAX), so that folders are looked through. */
+ * (LOGGED_FILES_MAX), so that folders are looked through. */
 #include "agent/run_files.h"
 
 #include <stdlib.h>

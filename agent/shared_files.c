@@ -10,6 +10,7 @@
 #include "agent/helper/writes.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
+#include "core/spec/project_path.h"
 #include "core/work_files.h"
 #include "package/package.h"
 #include "package/rules/file_rules.h"
@@ -80,11 +81,10 @@ bool shared_files_end(struct trial *trial, struct trial_writes *writes)
     bool counts = trial->end.outcome == HELPER_OUTCOME_ENDED
                   && trial->end.exit_code == 0 && !trial->stopping
                   && run_of_number(trial->key.trial).run == 1;
-    return (counts && write_watch_trial_finished(watch, &writes->scan))
-           || trial->watched;
+    return (counts && write_watch_trial_finished(watch, writes)) || trial->watched;
 }
 
-static void read_shared(const struct trial *trial, struct trial_writes *writes)
+void shared_files_list(const struct trial *trial, struct trial_manifest *manifest)
 {
     AUTO_FREE char *project = users_top(trial);
     const struct write_scope scope = {
@@ -92,43 +92,36 @@ static void read_shared(const struct trial *trial, struct trial_writes *writes)
         { trial->agent->work_dir, trial->checkpoint_dir,
           trial->project != NULL ? work_copy_ancestors(trial->project)->top : NULL }
     };
-    write_log_read(trial->scratch->dir, &scope, &writes->log);
-    for (size_t i = 0; !is_as_by_hand(trial) && i < writes->log.files.len; i++) {
-        const struct shared_write *file = &writes->log.files.ptr[i];
-        if (file->kind == WRITE_CREATED || file->kind == WRITE_REPLACED) {
-            file_versions_add(&writes->shared, file->real, file->real);
-        }
-    }
+    manifest_add_logged(manifest, trial->scratch->dir, &scope);
 }
 
-static void read_created(const struct trial *trial, struct file_versions *created)
+/* In its copy, where the user has no such file. */
+static bool is_new_file(const struct trial *trial, const struct trial_file *file)
 {
-    size_t len = 0;
-    char *const *written = work_copy_written(trial->project, &len);
-    for (size_t i = 0; i < len && !atomic_load(&trial->agent->hurry); i++) {
-        AUTO_FREE char *users = fsx_path_join(trial->sweep->root, written[i]);
-        AUTO_FREE char *path = fsx_path_join(work_copy_dir(trial->project), written[i]);
-        struct stat status;
-        if (lstat(path, &status) == 0 && S_ISREG(status.st_mode)
-            && !fsx_exists(users)) {
-            file_versions_add(created, path, written[i]);
-        }
-    }
+    AUTO_FREE char *users = fsx_path_join(trial->sweep->root, file->name);
+    return file->place == PLACE_PROJECT && file->is_temporary && file->content != NULL
+           && !file->is_link && !file->is_in_cache
+           && !text_has_head(file->name, "..", '/') && !fsx_exists(users);
 }
 
-void shared_files_read(const struct trial *trial, struct trial_writes *writes)
+void shared_files_read(const struct trial *trial,
+                       const struct trial_manifest *manifest,
+                       struct trial_writes *writes)
 {
-    bool may_collide = !is_as_by_hand(trial);
-    if (may_collide && writes->scan.trials > 0 && trial->prepared->shared_dir != NULL) {
-        write_scan_run(&writes->scan, trial->prepared->shared_dir);
+    if (!is_as_by_hand(trial) && writes->scanned.is_scan
+        && trial->prepared->shared_dir != NULL) {
+        AUTO_FREE char *dir = real_or_same(trial->prepared->shared_dir);
+        write_scan_run(writes, dir);
     }
-    if (!trial->watched) {
-        return;
-    }
-    read_shared(trial, writes);
-    write_log_end(trial->scratch->dir);
-    if (trial->project != NULL && !work_copy_is_unchanged(trial->project)) {
-        read_created(trial, &writes->created);
+    for (size_t i = 0; trial->watched && i < manifest->files.len
+                       && !atomic_load(&trial->agent->hurry);
+         i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        if (file->place == PLACE_OUTSIDE && file->change != FILE_UPDATED) {
+            file_versions_add(&writes->shared, file->path, file->path);
+        } else if (is_new_file(trial, file)) {
+            file_versions_add(&writes->created, file->path, file->name);
+        }
     }
 }
 
@@ -137,13 +130,9 @@ void shared_files_read(const struct trial *trial, struct trial_writes *writes)
 /* From the project's top, if it is in or beside that. */
 static char *short_name(const char *real, const char *top)
 {
-    bool is_inside = text_has_head(real, top, '/');
-    AUTO_FREE char *parent = mem_strndup(top, (size_t)(text_base_name(top) - top));
-    if (!is_inside && strlen(parent) > 1
-        && str_starts(str_from(real), str_from(parent))) {
-        return mem_printf("../%s", real + strlen(parent));
-    }
-    return mem_strdup(is_inside ? real + strlen(top) + 1 : real);
+    AUTO_FREE char *name = project_path_relative(top + 1, real + 1);
+    bool is_near = !text_has_head(name, "../..", '/') && strchr(top + 1, '/') != NULL;
+    return mem_strdup(is_near || text_has_head(real, top, '/') ? name : real);
 }
 
 /* A copy helps only if the program reaches the file from its working directory. */
@@ -180,18 +169,15 @@ remedy(const struct trial *trial, const char *name, const char *given, const cha
                       runs_alone(trial) ? "" : ", or set `run.parallel: 1`");
 }
 
-static void
-warn_of_collision(struct trial *trial, const char *path, const struct write_log *log)
+static void warn_of_collision(struct trial *trial,
+                              const char *real,
+                              const struct trial_manifest *manifest)
 {
     AUTO_FREE char *top = users_top(trial);
-    AUTO_FREE char *real = path[0] == '/' ? mem_strdup(path) : fsx_path_join(top, path);
-    const char *given = real;
-    for (size_t i = 0; i < log->files.len; i++) {
-        given =
-            strcmp(log->files.ptr[i].real, real) == 0 ? log->files.ptr[i].given : given;
-    }
+    const struct trial_file *logged = manifest_find(manifest, PLACE_OUTSIDE, real);
     AUTO_FREE char *name = short_name(real, top);
-    AUTO_FREE char *advice = remedy(trial, name, given, top);
+    AUTO_FREE char *advice =
+        remedy(trial, name, logged != NULL ? logged->name : real, top);
     AUTO_FREE char *text = mem_printf(
         "'%s' was overwritten by several trials, so it may not be the best trial's%s; "
         "%s",
@@ -245,12 +231,10 @@ static void warn_of_repeat(struct trial *trial,
 }
 
 /* The cells of a matrix run at once, even if each has one trial at a time. */
-static void warn_of_other_sweep(struct trial *trial, const struct write_log *log)
+static void warn_of_other_sweep(struct trial *trial, const struct file_versions *shared)
 {
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME_COARSE, &now);
     const char *real = write_watches_overlap(&trial->agent->write_watches,
-                                             trial->key.sweep, log, trial->since, now);
+                                             trial->key.sweep, shared, trial->since);
     struct write_watch *watch = watch_of(trial);
     if (real != NULL && !watch->has_reported && trial->agent->slots > 1) {
         AUTO_FREE char *text = mem_printf(
@@ -263,16 +247,18 @@ static void warn_of_other_sweep(struct trial *trial, const struct write_log *log
 }
 
 void shared_files_report(struct trial *trial,
+                         const struct trial_manifest *manifest,
                          struct trial_writes *writes,
                          const struct capture *capture)
 {
     struct write_watch *watch = watch_of(trial);
-    const char *logged = watch->has_reported
-                             ? NULL
-                             : file_versions_collision(&writes->shared, &watch->shared);
-    watch->has_reported |= logged != NULL;
-    AUTO_FREE char *scanned =
-        writes->scan.trials > 0 ? write_watch_compare(watch, &writes->scan) : NULL;
+    const char *collided =
+        text_or(file_versions_collision(&writes->shared, &watch->shared),
+                file_versions_collision(&writes->scanned, &watch->scanned));
+    if (collided != NULL && !watch->has_reported && !is_as_by_hand(trial)) {
+        watch->has_reported = true;
+        warn_of_collision(trial, collided, manifest);
+    }
     struct repeated_files repeated;
     bool repeats =
         !watch->has_reported_repeat
@@ -280,10 +266,8 @@ void shared_files_report(struct trial *trial,
     watch->has_reported_repeat |= repeats;
     file_versions_merge(&watch->shared, &writes->shared);
     file_versions_merge(&watch->created, &writes->created);
-    if (logged != NULL || scanned != NULL) {
-        warn_of_collision(trial, text_or(logged, scanned), &writes->log);
-    }
-    warn_of_other_sweep(trial, &writes->log);
+    file_versions_merge(&watch->scanned, &writes->scanned);
+    warn_of_other_sweep(trial, &writes->shared);
     if (repeats) {
         warn_of_repeat(trial, &repeated, capture);
     }

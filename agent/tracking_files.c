@@ -15,13 +15,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/capture.h"
 #include "base/assert.h"
 #include "base/json_reader.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
+#include "core/entry.h"
 #include "core/tracking/artifact_path.h"
 #include "core/tracking/tracking.h"
 #include "http/args.h"
@@ -178,7 +178,7 @@ static void put(struct tracking *tracking,
 {
     const char *from = NULL;
     uint64_t ticket = http_request_id(request);
-    const char *fault = capture_name_fault(place->path);
+    const char *fault = entry_name_fault(ENTRY_FILE, str_from(place->path));
     if (fault != NULL) {
         tracking_refuse(tracking, ticket, ERR_INVALID, fault);
         return;
@@ -492,7 +492,8 @@ static void drop(struct tracking *tracking,
                  const char *path)
 {
     AUTO_JSON json_t *fields = fields_of(run, path);
-    bool is_valid = path[0] == '\0' || capture_name_fault(path) == NULL;
+    bool is_valid =
+        path[0] == '\0' || entry_name_fault(ENTRY_FILE, str_from(path)) == NULL;
     if (is_valid && trial->files != NULL) { /* after a refusal, GET asks the store */
         run_files_drop(trial->files, run, path);
     }

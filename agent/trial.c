@@ -274,32 +274,9 @@ static void trial_finish(struct trial *trial)
     }
 }
 
-static void code_check(uv_work_t *work)
-{
-    struct trial *trial = container_of(work, struct trial, copy);
-    trial_code_check(&trial->code, trial->project,
-                     trial->end.exit_code == 0 && !trial->end.signalled);
-}
-
-static void code_checked(uv_work_t *work, int status)
-{
-    UNUSED(status);
-    struct trial *trial = trial_work_done(work);
-    if (trial != NULL) {
-        trial_code_report(trial);
-        trial_data_check(trial, trial_finish);
-    }
-}
-
 void trial_over(struct trial *trial)
 {
-    trial->copying =
-        trial->code.needs_check
-        && uv_queue_work(trial->agent->loop, &trial->copy, code_check, code_checked)
-               == 0;
-    if (!trial->copying) {
-        trial_data_check(trial, trial_finish);
-    }
+    trial_data_check(trial, trial_finish);
 }
 
 /* The run's tags say in what it ran, with MLflow's names where it has some, and its
@@ -535,7 +512,7 @@ static enum err_code trial_spawn(struct trial *trial, struct err *err)
     if (code != ERR_OK) {
         return code;
     }
-    artifacts_from_now(trial);
+    attempt_files_begin(trial);
     trial_launch_name_outputs(&trial->launch, out_write, err_write);
     struct helper_request request = { .tag = trial->serial,
                                       .grace_ms = trial->grace_ms,
@@ -579,7 +556,7 @@ static void copy_run(uv_work_t *work)
                    "likewise");
     }
     trial_code_read(&trial->code);
-    artifacts_settle(trial);
+    attempt_files_settle(trial);
 }
 
 static void copy_done(uv_work_t *work, int status)

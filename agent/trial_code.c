@@ -176,14 +176,21 @@ void trial_code_read(struct trial_code *code)
     pthread_mutex_unlock(&watch->lock);
 }
 
+static bool
+was_written(const struct trial_manifest *manifest, const char *dir, const char *name)
+{
+    AUTO_FREE char *path = fsx_path_join(dir, name);
+    const struct trial_file *file = manifest_find(manifest, PLACE_PROJECT, path);
+    return file != NULL && file->change == FILE_REPLACED;
+}
+
 void trial_code_check(struct trial_code *code,
-                      struct work_copy *copy,
+                      const struct trial_manifest *manifest,
+                      const struct work_copy *copy,
                       bool has_succeeded)
 {
     struct code_watch *watch = code->watch;
     json_t *files = json_copy(code->files);
-    size_t written_len = 0;
-    char *const *written = copy != NULL ? work_copy_written(copy, &written_len) : NULL;
     pthread_mutex_lock(&watch->lock);
     scan(watch);
     for (size_t i = 0; i < watch->paths.len; i++) {
@@ -192,9 +199,9 @@ void trial_code_check(struct trial_code *code,
             file->is_output |= file->changed > code->scan;
             file->suspect_since = has_succeeded ? 0 : file->suspect_since;
         }
-        file->is_output |= may_be_output(watch, i)
-                           && text_is_one_of(watch->paths.ptr[i],
-                                             (const char *const *)written, written_len);
+        file->is_output |=
+            copy != NULL && may_be_output(watch, i)
+            && was_written(manifest, work_copy_dir(copy), watch->paths.ptr[i]);
         if (file->is_output) {
             json_put_str(files, show_path(watch->paths.ptr[i]).text, CODE_HASH_OUTPUT);
         }

@@ -7,6 +7,7 @@
 #include "base/json.h"
 
 struct trial;
+struct trial_manifest;
 struct work_copy;
 
 /* An agent's watches, one for each directory or package. */
@@ -29,7 +30,8 @@ void trial_code_read(struct trial_code *code);
 /* On the thread pool, after the program has exited, if `needs_check` is set. `copy` is
  * NULL for a trial in place. */
 void trial_code_check(struct trial_code *code,
-                      struct work_copy *copy,
+                      const struct trial_manifest *manifest,
+                      const struct work_copy *copy,
                       bool has_succeeded);
 /* Sets the trial's tag, unless it still needs that check. */
 void trial_code_report(struct trial *trial);

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "core/config/config.h"

@@ -21,6 +21,7 @@
 #include "cli/tables/tables.h"
 #include "client/connection/sweep_list.h"
 #include "core/work_files.h"
+#include "package/link.h"
 
 /* As in cmd_look.c. */
 #define ANSWER_BYTES_MAX ((size_t)512 * 1024 * 1024)
@@ -115,46 +116,51 @@ enum layout {
     LAYOUT_PROJECT,  /* where the trial had it in its copy of DIR */
 };
 
-static enum err_code
-add_to_project(struct look *look, const json_t *file, const char *dir, struct err *err)
+/* Owned. NULL and err: it is skipped. */
+static char *project_place(const char *path, const char *dir, struct err *err)
 {
-    const char *path = json_text(file, "path");
     if (!text_has_head(path, WORK_FILES_DIR, '/')) {
-        return err_set(err, ERR_INVALID,
-                       "skipped, because it is not in " WORK_FILES_DIR "; use --to");
+        err_set(err, ERR_INVALID,
+                "skipped, because it is not in " WORK_FILES_DIR "; use --to");
+        return NULL;
     }
     AUTO_FREE char *to = fsx_path_join(dir, path + sizeof WORK_FILES_DIR);
     struct stat status;
-    return lstat(to, &status) == 0
-               ? err_set(err, ERR_EXISTS, "skipped, because '%s' exists", to)
-               : write_file(look, file, to, err);
+    if (lstat(to, &status) == 0) {
+        err_set(err, ERR_EXISTS, "skipped, because '%s' exists", to);
+        return NULL;
+    }
+    return mem_take(&to);
 }
 
-static enum err_code fetch_one(struct look *look,
-                               const json_t *file,
-                               const char *dir,
-                               enum layout layout,
-                               struct err *err)
+/* Returns where it was written; owned. NULL and err: nowhere. */
+static char *fetch_one(struct look *look,
+                       const json_t *file,
+                       const char *dir,
+                       enum layout layout,
+                       struct err *err)
 {
     const char *path = json_text(file, "path");
     const char *cell = json_str(file, "cell");
     if (!str_is_inner_path(str_from(path))
         || (cell != NULL && !str_is_inner_path(str_from(cell)))) {
-        return err_set(err, ERR_INVALID,
-                       "skipped, because its path points outside the target directory");
+        err_set(err, ERR_INVALID,
+                "skipped, because its path points outside the target directory");
+        return NULL;
     }
     if (strcmp(dir, STDOUT_NAME) == 0) {
-        return look_receive(look, json_text(file, "hash"), STDOUT_FILENO, err);
-    }
-    if (layout == LAYOUT_PROJECT) {
-        return add_to_project(look, file, dir, err);
+        return look_receive(look, json_text(file, "hash"), STDOUT_FILENO, err) == ERR_OK
+                   ? mem_strdup(dir)
+                   : NULL;
     }
     AUTO_FREE char *base = cell != NULL ? fsx_path_join(dir, cell) : mem_strdup(dir);
     AUTO_FREE char *to =
-        layout == LAYOUT_BY_TRIAL && json_object_get(file, "trial") != NULL
+        layout == LAYOUT_PROJECT ? project_place(path, dir, err)
+        : layout == LAYOUT_BY_TRIAL && json_object_get(file, "trial") != NULL
             ? mem_printf("%s/%lld/%s", base, (long long)json_int(file, "trial"), path)
             : mem_printf("%s/%s", base, path);
-    return write_file(look, file, to, err);
+    return to != NULL && write_file(look, file, to, err) == ERR_OK ? mem_take(&to)
+                                                                   : NULL;
 }
 
 struct download {
@@ -181,6 +187,7 @@ static int
 fetch(struct look *look, const json_t *files, const char *dir, enum layout layout)
 {
     int status = 0;
+    VEC(char *) links = { 0 };
     struct download download = { .reported_at = clock_mono() };
     for (size_t i = 0; i < json_array_size(files); i++) {
         download.total += (uint64_t)json_int(json_array_get(files, i), "size");
@@ -189,11 +196,19 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
     for (size_t i = 0; i < json_array_size(files); i++) {
         const json_t *file = json_array_get(files, i);
         struct err err = { 0 };
-        if (fetch_one(look, file, dir, layout, &err) != ERR_OK) {
+        AUTO_FREE char *written = fetch_one(look, file, dir, layout, &err);
+        if (written == NULL) {
             output_say("%s: %s", json_text(file, "path"), err.msg);
             status = 1;
+        } else if (str_ends(str_from(written), STR_LIT(LINK_SUFFIX))) {
+            vec_push(&links, mem_take(&written));
         }
     }
+    for (size_t i = 0; i < links.len;
+         i++) { /* last, so nothing is written through one */
+        link_restore(dir, links.ptr[i], strlen(LINK_SUFFIX));
+    }
+    vec_destroy_all(&links, mem_free);
     look_on_received(look, NULL, NULL);
     return status;
 }

@@ -259,7 +259,7 @@ static json_t *changed_files(const struct where *where,
     for (size_t i = 0; i < is.left_out.entries.len; i++) { /* new data needs a link */
         const char *path = is.left_out.entries.ptr[i].path;
         if (!left_out_has(&was.left_out, path) && file_role_of(path, false) != ROLE_LOG
-            && !directory_is_tool_output(text_base_name(path))) {
+            && name_kind_of(text_base_name(path), true) == NAME_ORDINARY) {
             json_put_bool(paths, show_path(path).text, true);
         }
     }

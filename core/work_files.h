@@ -15,6 +15,9 @@
 #define CHECKPOINT_FILES_DIR     "winnow-checkpoint"
 #define CHECKPOINT_FILES_PATTERN CHECKPOINT_FILES_DIR "/**"
 
+/* A link that is not stored as the file it leads to is a small file with its target. */
+#define LINK_SUFFIX ".winnow-link"
+
 static inline bool artifact_is_work_file(const char *path)
 {
     return text_has_head(path, WORK_FILES_DIR, '/')

@@ -55,16 +55,9 @@ bool entry_is_database(const char *path)
 
 bool entry_is_cache(const char *dir)
 {
-    const char *name = text_base_name(dir);
-    return (name[0] == '.' && strstr(name, "cache") != NULL)
-           || str_list_has(STR_LIT(".git __pycache__ node_modules"), ' ', name)
+    return name_kind_of(text_base_name(dir), true) == NAME_CACHE
            || has(dir, "CACHEDIR.TAG") || entry_is_environment(dir)
            || entry_is_home(dir);
-}
-
-bool entry_is_incidental(const char *path, bool is_dir)
-{
-    return text_base_name(path)[0] == '.' || (is_dir && entry_is_cache(path));
 }
 
 struct tree_census tree_census(const char *dir, bool stops_at_source)

@@ -110,17 +110,16 @@ static struct copy_cost weigh(const char *root, const char *path)
     return sum;
 }
 
-enum entry_placement
-ignored_data_place(const char *root, const char *path, uint64_t *copied)
+enum entry_size entry_size_of(const char *root, const char *path, uint64_t *copied)
 {
     struct copy_cost weight = weigh(root, path);
     if (*copied + weight.value <= SMALL_WEIGHT_MAX) {
         *copied += weight.value;
-        return ENTRY_COPIED;
+        return SIZE_SMALL;
     }
-    bool is_listed =
-        weight.entries > 1 && weight.entries <= SMALL_WEIGHT_MAX / ENTRY_WEIGHT;
-    return is_listed ? ENTRY_SPLIT : ENTRY_LINKED;
+    bool is_counted =
+        weight.entries > 0 && weight.entries <= SMALL_WEIGHT_MAX / ENTRY_WEIGHT;
+    return is_counted ? SIZE_LARGE : SIZE_MANY;
 }
 
 static int lightest_first(const void *a, const void *b)

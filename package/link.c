@@ -11,7 +11,11 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "base/sys/fsx.h"
 
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 /* As many as Linux follows. */
@@ -100,4 +104,21 @@ bool link_stays(int root, const char *path)
     strbuf_fini(&walk.here);
     strbuf_fini(&walk.rest);
     return stays;
+}
+
+void link_restore(const char *top, const char *path, size_t suffix_len)
+{
+    AUTO_FREE char *link = mem_strndup(path, strlen(path) - suffix_len);
+    AUTO_STRBUF struct strbuf target = STRBUF_INIT(PATH_BYTES_MAX);
+    AUTO_FD int root = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const char *inner = link + strlen(top) + strspn(link + strlen(top), "/");
+    struct stat status;
+    if (lstat(link, &status) == 0 && S_ISLNK(status.st_mode)
+        && link_stays(root, inner)) {
+        unlink(link); /* of an earlier download */
+    }
+    if (fsx_read_file(path, &target, NULL) == ERR_OK
+        && symlink(strbuf_cstr(&target), link) == 0) {
+        unlink(fsx_exists(link) && link_stays(root, inner) ? path : link);
+    }
 }

@@ -4,10 +4,16 @@
 #define PACKAGE_LINK_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 /* Follows the link at `path` within the open folder `root`, through further links, as
  * the kernel would. True when no step leaves the folder. What does not exist cannot
  * lead further, so a dangling link may be fine; a loop is not. */
 bool link_stays(int root, const char *path);
+
+/* Replaces a file that holds a link's target by that link, whose name lacks the last
+ * `suffix_len` bytes. The file stays if the target is not in `top`, because a later
+ * download could write through the link, or if something else has that name. */
+void link_restore(const char *top, const char *path, size_t suffix_len);
 
 #endif

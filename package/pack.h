@@ -10,6 +10,7 @@
 
 #include "base/compiler.h"
 #include "base/err.h"
+#include "base/map.h"
 #include "package/blob.h"
 
 struct left_out;
@@ -33,8 +34,7 @@ struct package_filter {
     enum package_sharing sharing;
     bool is_frozen; /* sharing then covers all data, ignored or not, and the commit is
                        noted */
-    char *program; /* the path of the command's first word, which is never data; or NULL
-                    */
+    struct map_str code; /* never data: that, used code, and their parents */
     char *
         *unshared; /* patterns of files that trials must not share, although ignored */
     size_t unshared_len;

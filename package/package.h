@@ -22,8 +22,6 @@ bool entry_is_home(const char *dir);
 bool entry_is_database(const char *path);
 /* Also environments and homes. They never hold a trial's results. */
 bool entry_is_cache(const char *dir);
-/* Those, and hidden entries. */
-bool entry_is_incidental(const char *path, bool is_dir);
 
 /* A directory's entries at all depths, found without reading their status. */
 struct tree_census {
@@ -108,15 +106,8 @@ bool ignored_data_git_ignores(const struct ignored_data *data,
  * small ones together are quickly copied. */
 void ignored_data_weigh(struct ignored_data *data, size_t from);
 
-/* How a working copy gets an entry of the user's directory. */
-enum entry_placement {
-    ENTRY_COPIED,
-    ENTRY_LINKED,
-    ENTRY_SPLIT /* a large directory with few entries, which are placed singly */
-};
-/* `copied` starts at 0, and adds up the weight of the copied entries. */
-enum entry_placement
-ignored_data_place(const char *root, const char *path, uint64_t *copied);
+/* Up to SIZE_MANY. `copied` starts at 0, and adds up the weight of the small ones. */
+enum entry_size entry_size_of(const char *root, const char *path, uint64_t *copied);
 void ignored_data_fini(struct ignored_data *data);
 
 /* ---- left_out.c: the entries of the user's own directory that a package omits, and

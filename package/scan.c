@@ -16,6 +16,7 @@
 #include "base/sys/git_top.h"
 #include "base/sys/shared_fs.h"
 #include "base/text.h"
+#include "package/data_hash.h"
 #include "package/ignore.h"
 #include "package/link.h"
 #include "package/package.h"
@@ -29,7 +30,7 @@
 #include <unistd.h>
 
 #define OUT_OF_IT "name it in " IGNORE_FILE
-/* A larger file with the name of a config file or a model is not frozen. */
+/* A larger file with the name of a model is not frozen. */
 #define FROZEN_BYTES_MAX (1 << 20)
 
 struct scanner {
@@ -175,23 +176,34 @@ static bool is_unshared(const struct package_filter *filter, const char *path)
     return found;
 }
 
-static bool is_source(const struct scanner *s, const struct scan_entry *entry)
+static bool is_below_ignored(const struct scanner *s, const char *path)
 {
-    if (S_ISDIR(entry->stat.st_mode)) {
-        AUTO_FREE char *full = fsx_path_join(s->ignored.root, entry->path);
-        return !directory_is_tool_output(text_base_name(full))
-               && !ignored_data_git_ignores(&s->ignored, entry->path, true)
-               && tree_census(full, true).has_source;
+    bool found = false;
+    for (const char *end = strchr(path, '/'); end != NULL && !found;
+         end = strchr(end + 1, '/')) {
+        AUTO_FREE char *dir = mem_strndup(path, (size_t)(end - path));
+        found = ignored_data_git_ignores(&s->ignored, dir, true);
     }
-    enum file_role role =
-        file_role_of(entry->path, (entry->stat.st_mode & S_IXUSR) != 0);
-    return role == ROLE_CODE
-           || (role == ROLE_CONFIG && entry->stat.st_size <= FROZEN_BYTES_MAX);
+    return found;
 }
 
-static bool leads_to(const char *path, const char *goal)
+/* What git ignores may be a whole library, of which only the used part is frozen. */
+static bool is_source(const struct scanner *s, const struct scan_entry *entry)
 {
-    return goal != NULL && (strcmp(path, goal) == 0 || text_has_head(goal, path, '/'));
+    const char *path = entry->path;
+    if (S_ISDIR(entry->stat.st_mode)) {
+        AUTO_FREE char *full = fsx_path_join(s->ignored.root, path);
+        return name_kind_of(text_base_name(full), true) == NAME_ORDINARY
+               && !ignored_data_git_ignores(&s->ignored, path, true)
+               && !is_below_ignored(s, path) && tree_census(full, true).has_source;
+    }
+    return (is_below_ignored(s, path) ? file_is_versioned : file_is_source)(
+        path, (entry->stat.st_mode & S_IXUSR) != 0, (uint64_t)entry->stat.st_size);
+}
+
+static bool leads_to_code(const struct scanner *s, const char *path)
+{
+    return map_str_has(&s->filter->code, str_from(path));
 }
 
 /* Besides what git ignores, that is the rest of the repository around the working
@@ -200,7 +212,7 @@ static bool may_be_data(const struct scanner *s, const struct scan_entry *entry)
 {
     const char *path = entry->path;
     const char *workdir = s->filter->workdir;
-    if (leads_to(path, workdir) || leads_to(path, s->filter->program)) {
+    if (leads_to_code(s, path)) {
         return false;
     }
     if (s->filter->is_frozen) {
@@ -217,7 +229,7 @@ static bool cannot_be_frozen(const struct scanner *s, const struct scan_entry *e
     enum file_role role = file_role_of(entry->path, (mode & S_IXUSR) != 0);
     bool is_steady =
         S_ISDIR(mode) || (S_ISREG(mode) && role != ROLE_LOG && role != ROLE_DATABASE);
-    return !S_ISLNK(mode) && !leads_to(entry->path, s->filter->program)
+    return !S_ISLNK(mode) && !leads_to_code(s, entry->path)
            && (!is_steady || faccessat(s->scan->root, entry->path, R_OK, 0) != 0);
 }
 
@@ -483,16 +495,10 @@ void scan_fini(struct scan *scan)
     fsx_fd_cleanup(&scan->root);
 }
 
-static bool time_eq(struct timespec a, struct timespec b)
-{
-    return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
-}
-
 bool scan_is_same(const struct scan_entry *entry, const struct stat *now)
 {
-    const struct stat *then = &entry->stat;
-    return then->st_dev == now->st_dev && then->st_ino == now->st_ino
-           && then->st_mode == now->st_mode && then->st_size == now->st_size
-           && time_eq(then->st_mtim, now->st_mtim)
-           && time_eq(then->st_ctim, now->st_ctim);
+    const struct file_stamp stamps[] = { file_stamp_of(&entry->stat),
+                                         file_stamp_of(now) };
+    return entry->stat.st_mode == now->st_mode
+           && memcmp(&stamps[0], &stamps[1], sizeof *stamps) == 0;
 }

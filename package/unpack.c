@@ -410,8 +410,3 @@ enum err_code package_unpack(const char *archive,
     }
     return code;
 }
-
-enum err_code package_remove(const char *folder, struct err *err)
-{
-    return fsx_remove_tree(folder, err);
-}

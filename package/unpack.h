@@ -28,8 +28,4 @@ enum err_code package_unpack(const char *archive,
                              const struct package_limits *limits,
                              struct err *err) MUST_USE;
 
-/* Removes a folder made by package_unpack, read-only parts included. Absent is ERR_OK.
- */
-enum err_code package_remove(const char *folder, struct err *err) MUST_USE;
-
 #endif

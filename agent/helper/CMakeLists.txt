@@ -52,7 +52,7 @@ foreach(bits 64 32)
       COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -r -o "${file}.o" ${sources}
       COMMAND "${CMAKE_OBJCOPY}" --weaken "${file}.o"
       COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_link_flags} -o "${file}" "${file}.o"
-      DEPENDS ${sources} writes.h VERBATIM)
+      DEPENDS ${sources} writes.h "${PROJECT_SOURCE_DIR}/package/rules/entry_names.h" VERBATIM)
   endif()
   list(APPEND flush_files "${file}")
 endforeach()

@@ -30,6 +30,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "package/rules/entry_names.h"
+
 #pragma weak dlsym /* before glibc 2.34, only in programs that link libdl */
 extern FILE *libc_fopen(const char *, const char *) __asm__("_IO_fopen")
     __attribute__((weak));
@@ -236,19 +238,9 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
 static bool is_disposable(const char *real, char *buffer)
 {
     const char *original = getenv("WINNOW_ORIGINAL");
-    original = original != NULL ? original : "";
-    size_t common = 0; /* the project itself may be below a hidden directory */
-    for (size_t i = 0; real[i] != '\0' && (real[i] == original[i] || real[i] == '/');
-         i++) {
-        common = real[i] == '/' ? i : common;
-        if (real[i] != original[i]) {
-            break;
-        }
-    }
-    return strstr(real + common, "/.") != NULL || strstr(real, "/__pycache__/") != NULL
-           || strstr(real, "/site-packages/") != NULL || strncmp(real, "/sys/", 5) == 0
-           || strstr(real, "/__KMP_")
-                  != NULL /* OpenMP removes those of dead processes */
+    return path_kind_of(path_after_project(real, original != NULL ? original : "/"))
+               >= NAME_HIDDEN
+           || strncmp(real, "/sys/", 5) == 0
            || below(real, "XDG_CACHE_HOME", buffer) != NULL
            || below(real, "WINNOW_COPY", buffer) != NULL
            || below(real, "WINNOW_TMP", buffer) != NULL
@@ -332,6 +324,13 @@ static bool log_has(int log, const char *text)
     return found;
 }
 
+/* Such as a temporary file that a program without libc has created for this trial. */
+static bool dates_from_sweep(const struct stat *status)
+{
+    return getenv(SWEEP_TIME_VARIABLE) != NULL && !predates_sweep(status)
+           && status->st_mtim.tv_sec <= time(NULL) + 1;
+}
+
 /* `flags` are those of open. */
 static NOINLINE void
 record(int log, int dir, const char *path, int flags, enum writes_action action)
@@ -351,7 +350,8 @@ record(int log, int dir, const char *path, int flags, enum writes_action action)
     }
     head[0] = (char)(exists || (flags & O_APPEND) ? action : WRITES_TRUNCATE);
     head[1] = WRITES_MISSING;
-    if (exists && action != WRITES_TEMPORARY && !log_has(log, head + 1)) {
+    if (exists && action != WRITES_TEMPORARY && !dates_from_sweep(&status)
+        && !log_has(log, head + 1)) {
         head[1] = WRITES_EXISTED;
         if (join(buffer, getenv("WINNOW_KEEP"), real)) {
             keep(real, &status, action, buffer);

@@ -18,6 +18,7 @@ enum writes_action {
     WRITES_UNLINK = 'x',
 };
 
+/* Whether the file was there before the sweep. */
 #define WRITES_EXISTED '\1'
 #define WRITES_MISSING '\2'
 

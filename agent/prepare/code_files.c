@@ -12,9 +12,8 @@
 #define FILES_MAX      2000
 #define ENTRIES_MAX    10000
 #define TEXT_FILES_MAX 100 /* more are probably labels */
-/* A subdirectory with more entries, or a larger file, is taken for data. */
+/* A subdirectory with more entries is taken for data. */
 #define DIRECTORY_ENTRIES_MAX 500
-#define CONFIG_FILE_BYTES_MAX (1 << 20)
 
 bool file_is_sweep_file(const char *path)
 {
@@ -28,30 +27,6 @@ bool file_is_sweep_file(const char *path)
                || yaml_get(root, "space") != NULL || yaml_get(root, "steps") != NULL);
 }
 
-/* Programs write such files only now and then, which looks like an edit. */
-static bool has_result_name(const char *path)
-{
-    const char *name = text_base_name(path);
-    AUTO_FREE char *top = mem_strndup(path, strcspn(path, "/"));
-    AUTO_FREE char *word = mem_strndup(name, strcspn(name, "._-"));
-    return str_list_has(STR_LIT("out output outputs results runs logs checkpoints"),
-                        ' ', top)
-           || ((str_ends(str_from(name), STR_LIT(".json")) || file_is_text_input(name))
-               && str_list_has(
-                   STR_LIT("best result results metrics scores history log out"), ' ',
-                   word));
-}
-
-static bool is_versioned(const char *full, const char *path, const struct stat *status)
-{
-    enum file_role role = file_role_of(path, (status->st_mode & S_IXUSR) != 0);
-    if (role == ROLE_CONFIG || file_is_text_input(path)) {
-        return status->st_size <= CONFIG_FILE_BYTES_MAX && !has_result_name(path)
-               && !file_is_sweep_file(full);
-    }
-    return role == ROLE_CODE && status->st_size <= CODE_FILE_BYTES_MAX;
-}
-
 /* Appends the entries that may be code or contain some. Returns how many it has read.
  */
 static size_t add_entries(const char *full, const char *path, code_paths *queue)
@@ -63,7 +38,7 @@ static size_t add_entries(const char *full, const char *path, code_paths *queue)
     for (; count < limit && dir_next(&dir); count++) {
         const char *name = dir.name;
         AUTO_FREE char *entry = fsx_path_join(path, name);
-        if (!directory_is_tool_output(name)
+        if (name_kind_of(name, true) == NAME_ORDINARY
             && (!S_ISREG(dir_type(&dir)) || file_role_of(name, true) <= ROLE_CONFIG
                 || file_is_text_input(entry))) {
             vec_push(queue, mem_take(&entry));
@@ -90,11 +65,13 @@ code_paths code_files_find(const char *root)
         AUTO_FREE char *full = fsx_path_join(root, path);
         struct stat status;
         if (lstat(full, &status) == 0 && S_ISDIR(status.st_mode)) {
-            if (entries < ENTRIES_MAX && !entry_is_incidental(full, true)) {
+            if (entries < ENTRIES_MAX && !entry_is_cache(full)) {
                 entries += add_entries(full, path, &queue);
             }
         } else if (stat(full, &status) == 0 && S_ISREG(status.st_mode)
-                   && is_versioned(full, path, &status)) {
+                   && file_is_versioned(path, (status.st_mode & S_IXUSR) != 0,
+                                        (uint64_t)status.st_size)
+                   && !file_is_sweep_file(full)) {
             vec_push(&found, mem_strdup(path));
         }
     }

@@ -6,8 +6,6 @@
 
 #include "base/base.h"
 
-#define CODE_FILE_BYTES_MAX (64 << 20)
-
 typedef VEC(char *) code_paths;
 
 /* Its code, config and small text files, relative to `root`; owned. Of a very large

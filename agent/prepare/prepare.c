@@ -16,8 +16,8 @@
 #include <stdarg.h>
 
 #include "agent/engine/agent_core.h"
+#include "agent/files/work_copy.h"
 #include "agent/prepare/environment.h"
-#include "agent/process/directories.h"
 #include "agent/process/trial_log.h"
 #include "base/limits.h"
 #include "base/mem.h"

@@ -121,7 +121,7 @@ static enum err_code install(const struct preparation *prep,
     bool is_directory = spec->kind == INPUT_DIRECTORY;
     AUTO_FREE char *data = fsx_path_join(dir, DATA);
     AUTO_FREE char *path = cached_path(spec, dir);
-    enum err_code code = package_remove(data, err); /* left by a killed agent */
+    enum err_code code = fsx_remove_tree(data, err); /* left by a killed agent */
     if (code == ERR_OK) {
         code = fsx_mkdirs(data, 0700, err);
     }

@@ -45,7 +45,7 @@ static enum err_code install(const struct preparation *prep,
     AUTO_FREE char *tree = fsx_path_join(dir, TREE);
     AUTO_FREE char *path = fsx_path_join(dir, SEAL);
     struct blob_hash seal;
-    enum err_code code = package_remove(folder, err); /* what a killed agent left */
+    enum err_code code = fsx_remove_tree(folder, err); /* what a killed agent left */
     if (code == ERR_OK) {
         code = fsx_mkdirs(folder, 0700, err);
     }

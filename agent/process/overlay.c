@@ -8,6 +8,7 @@
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "package/rules/file_rules.h"
 
 /* Links to files in one directory. With more, it holds data or logs, and they would
  * cost each trial seconds. Subdirectories and config files are linked regardless. */
@@ -27,13 +28,6 @@ enum err_code overlay_write(const char *path, struct str bytes, struct err *err)
     }
     enum err_code code = fsx_write_all(fd, bytes.ptr, bytes.len, err);
     return code == ERR_OK ? ERR_OK : err_wrap(err, "'%s'", path);
-}
-
-static bool may_be_included(const char *path)
-{
-    struct str name = str_from(path);
-    return str_ends(name, STR_LIT(".yaml")) || str_ends(name, STR_LIT(".yml"))
-           || str_ends(name, STR_LIT(".json")) || fsx_is_dir(path);
 }
 
 static bool copy_if_small(const char *from, const char *to)
@@ -70,7 +64,8 @@ static enum err_code link_entries(const char *dir,
         AUTO_FREE char *target = fsx_path_join(from, entries.name);
         AUTO_FREE char *link = fsx_path_join(dir, entries.name);
         if (str_eq_c(except, entries.name)
-            || (seen >= FILE_LINKS_MAX && !may_be_included(target))) {
+            || (seen >= FILE_LINKS_MAX && file_role_of(target, false) != ROLE_CONFIG
+                && !fsx_is_dir(target))) {
             continue;
         }
         if (copies > 0 && copy_if_small(target, link)) {

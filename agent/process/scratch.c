@@ -163,7 +163,9 @@ static bool names_are_ours(const char *path)
 
 bool scratch_has_artifacts(const struct scratch *scratch)
 {
+    struct stat status; /* a link in its place leads to files that are not ours */
     return !stamp_holds(AT_FDCWD, scratch->artifacts_dir, &scratch->artifacts_stamp)
+           && lstat(scratch->artifacts_dir, &status) == 0 && S_ISDIR(status.st_mode)
            && dir_has_entries(scratch->artifacts_dir);
 }
 

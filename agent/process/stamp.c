@@ -9,9 +9,14 @@
 #define DATED_BACK_S 10
 #define TICK_S_MAX   2
 
-static bool is_same_time(struct timespec a, struct timespec b)
+bool timespec_is_same(struct timespec a, struct timespec b)
 {
     return a.tv_sec == b.tv_sec && a.tv_nsec == b.tv_nsec;
+}
+
+bool timespec_is_before(struct timespec a, struct timespec b)
+{
+    return a.tv_sec != b.tv_sec ? a.tv_sec < b.tv_sec : a.tv_nsec < b.tv_nsec;
 }
 
 bool stamp_take_dated(int at,
@@ -38,8 +43,8 @@ bool stamp_take(int at, const char *path, struct stamp *stamp_out)
 
 bool stat_is_same(const struct stat *a, const struct stat *b)
 {
-    return a->st_ino == b->st_ino && is_same_time(a->st_ctim, b->st_ctim)
-           && is_same_time(a->st_mtim, b->st_mtim) && a->st_mode == b->st_mode
+    return a->st_ino == b->st_ino && timespec_is_same(a->st_ctim, b->st_ctim)
+           && timespec_is_same(a->st_mtim, b->st_mtim) && a->st_mode == b->st_mode
            && a->st_nlink == b->st_nlink && a->st_uid == b->st_uid
            && a->st_gid == b->st_gid && a->st_size == b->st_size;
 }

@@ -141,7 +141,8 @@ static const char *only_file_named(struct inference *init, const char *name)
     const char *path = NULL;
     AUTO_WALK struct walk walk = walk_open(".");
     for (size_t n = 0; n < ENTRIES_MAX && walk_next(&walk); n++) {
-        if (S_ISDIR(walk.status.st_mode) && entry_is_incidental(walk.path, true)) {
+        if (S_ISDIR(walk.status.st_mode)
+            && (walk.name[0] == '.' || entry_is_cache(walk.path))) {
             walk_prune(&walk);
         } else if (strcmp(walk.name, name) == 0) {
             if (path != NULL) {

@@ -19,17 +19,20 @@ static bool is_private(const struct inference *init, const char *given)
     if (path == NULL || given[0] == '~') {
         return false;
     }
-    enum entry_placement placement = ENTRY_SPLIT;
     struct str rest = str_from(path);
     struct str part;
-    while (placement == ENTRY_SPLIT && str_split_next(&rest, '/', &part)) {
+    while (str_split_next(&rest, '/', &part)) {
         AUTO_FREE char *head = mem_strndup(path, (size_t)(part.ptr - path) + part.len);
         AUTO_FREE char *full = fsx_path_join(init->top, head);
         if (!str_eq_c(part, ".") && fsx_exists(full)) {
-            placement = ignored_data_place(init->top, head, &(uint64_t){ 0 });
+            enum entry_size size = entry_size_of(init->top, head, &(uint64_t){ 0 });
+            if (size != SIZE_LARGE
+                || !fsx_is_dir(full)) { /* else its entries are placed singly */
+                return size == SIZE_SMALL;
+            }
         }
     }
-    return placement != ENTRY_LINKED;
+    return true;
 }
 
 /* ---- settings that name outputs ---- */

@@ -7,9 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 #include "agent/process/streams.h"
-#include "agent/process/write_watch.h"
 #include "base/sys/fsx.h"
 
 struct probe_copy {

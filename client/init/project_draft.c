@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 #include "base/sys/fsx.h"
 #include "base/sys/git_top.h"
 

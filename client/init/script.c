@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "core/spec/sweep_spec.h"

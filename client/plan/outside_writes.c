@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/process/write_watch.h"
+#include "agent/files/trial_manifest.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
 
@@ -26,7 +26,7 @@ static void add(const struct outside_writes *writes, const char *kind, const cha
                                 json_true());
 }
 
-void outside_writes_add_replaced(const struct outside_writes *writes, const char *path)
+static void add_replaced(const struct outside_writes *writes, const char *path)
 {
     struct stat status;
     if (lstat(path, &status) == 0 && S_ISREG(status.st_mode)) {
@@ -84,29 +84,29 @@ static void remove_new_file(const struct outside_writes *writes, const char *rea
 }
 
 static void add_write(const struct outside_writes *writes,
-                      const struct shared_write *file)
+                      const struct trial_file *file)
 {
     struct stat status;
-    if (file->kind == WRITE_UPDATED) {
+    if (file->change == FILE_UPDATED) {
         /* Trials can share a log, and data that is opened for update but only read. */
-        if (stat(file->real, &status) == 0 && status.st_mtime >= writes->since.tv_sec) {
-            add_linked(writes, file->given, file->real);
+        if (stat(file->path, &status) == 0 && status.st_mtime >= writes->since.tv_sec) {
+            add_linked(writes, file->name, file->path);
         }
         return;
     }
     if (file->existed) { /* also if the trial wrote the same bytes */
-        outside_writes_add_replaced(writes, file->real);
+        add_replaced(writes, file->path);
     }
     AUTO_FREE char *parent =
-        mem_strndup(file->real, (size_t)(text_base_name(file->real) - file->real) - 1);
+        mem_strndup(file->path, (size_t)(text_base_name(file->path) - file->path) - 1);
     while (strlen(parent) > strlen(writes->project) && is_new(parent, writes->since)) {
         parent[text_base_name(parent) - parent - 1] = '\0';
     }
-    if (!add_linked(writes, file->given, parent)
-        && !add_linked(writes, file->given, file->real)) {
-        add(writes, "shared", file->real);
-    } else if (file->kind == WRITE_CREATED && is_new(file->real, writes->since)) {
-        remove_new_file(writes, file->real);
+    if (!add_linked(writes, file->name, parent)
+        && !add_linked(writes, file->name, file->path)) {
+        add(writes, "shared", file->path);
+    } else if (file->change == FILE_CREATED && is_new(file->path, writes->since)) {
+        remove_new_file(writes, file->path);
     }
 }
 
@@ -123,12 +123,11 @@ static void add_refused(const struct outside_writes *writes, struct str link)
     }
     AUTO_WALK struct walk walk = walk_open(real);
     while (walk_next(&walk)) {
-        outside_writes_add_replaced(writes, walk.path);
+        add_replaced(writes, walk.path);
     }
 }
 
-void outside_writes_read(const struct outside_writes *writes,
-                         const struct trial_directories *trial)
+static void add_all_refused(const struct outside_writes *writes)
 {
     AUTO_STRBUF struct strbuf events = STRBUF_INIT(YAML_BYTES_MAX);
     struct str rest = input_file_read(writes->home, "events", &events)
@@ -141,14 +140,32 @@ void outside_writes_read(const struct outside_writes *writes,
             add_refused(writes, line);
         }
     }
-    const struct write_scope scope = {
-        writes->project, { writes->home, trial->above, trial->checkpoint }
-    };
-    CLEANUP(write_log_fini) struct write_log log = { 0 };
-    write_log_read(trial->scratch, &scope, &log);
-    for (size_t i = 0; i < log.files.len; i++) {
-        if (strstr(log.files.ptr[i].real, trial->run_id) == NULL) {
-            add_write(writes, &log.files.ptr[i]);
+}
+
+void outside_writes_read(struct outside_writes writes,
+                         const struct trial_directories *trial)
+{
+    AUTO_FREE char *project = NULL;
+    AUTO_FREE char *copy = NULL;
+    AUTO_FREE char *home = NULL;
+    if (fsx_real_path(trial->original, &project, NULL) != ERR_OK
+        || fsx_real_path(trial->top, &copy, NULL) != ERR_OK
+        || fsx_real_path(writes.home, &home, NULL) != ERR_OK) {
+        return;
+    }
+    writes.project = project;
+    writes.copy = copy;
+    writes.since = trial->since;
+    add_all_refused(&writes);
+    for (size_t i = 0; i < trial->manifest->files.len; i++) {
+        const struct trial_file *file = trial->manifest->files.ptr[i];
+        AUTO_FREE char *original = fsx_path_join(project, file->name);
+        if (file->place == PLACE_OUTSIDE && strstr(file->path, trial->run_id) == NULL
+            && !text_has_head(file->path, home, '/')) {
+            add_write(&writes, file);
+        } else if (file->place == PLACE_PROJECT && strcmp(copy, project) != 0
+                   && file->change != FILE_UNCHANGED && !file->is_in_cache) {
+            add_replaced(&writes, original);
         }
     }
 }

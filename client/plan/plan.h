@@ -129,10 +129,9 @@ struct outside_writes {
     struct timespec since;
 };
 
-/* After the trial. */
-void outside_writes_read(const struct outside_writes *writes,
+/* After the trial. It needs only `found` and `home`. */
+void outside_writes_read(struct outside_writes writes,
                          const struct trial_directories *trial);
-void outside_writes_add_replaced(const struct outside_writes *writes, const char *path);
 
 /* ---- parallel_warning.c: warns when most trials would start before the first result.
  */

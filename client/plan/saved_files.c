@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* saved_files.c – compares a trial's directories before and after its program ran. That
- * needs no clock, and leaves out what winnow itself prepared. A copy of an input file
- * is left out too, because it shows nothing about the values that the program used.
+/* saved_files.c – reads the settings and results among the files that a tried program
+ * wrote. A copy of an input file is left out, because it shows nothing about the values
+ * that the program used.
  *
  * _GNU_SOURCE for O_NOATIME and memmem. */
 #define _GNU_SOURCE
@@ -11,19 +11,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/process/write_watch.h"
+#include "agent/files/trial_manifest.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
-#include "base/sys/walk.h"
+#include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
-#include "package/package.h"
 
 #define FILE_BYTES_MAX ((size_t)1024 * 1024)
 #define FILES_MAX      64u
-#define DEPTH_MAX      10u
-/* A larger directory holds data, and the rest of it is skipped. */
-#define DIRECTORY_ENTRIES_MAX 5000u
-#define ENTRIES_MAX           200000u
 
 struct saved_file {
     char *path; /* relative to its directory */
@@ -31,11 +26,9 @@ struct saved_file {
 };
 
 struct saved_files {
-    size_t changed; /* files, in all directories */
-    bool wrote;     /* in the working directory */
+    bool wrote; /* in the working directory */
     struct trial_observer observer;
     const struct sweep_spec *spec;
-    json_t *stamps;       /* absolute path → its state before the program started */
     VEC(uint64_t) inputs; /* hashes of the input files */
     char *merged;         /* text of the trial's `config` file; NULL: none */
     VEC(struct saved_file) saved;
@@ -112,115 +105,48 @@ static bool is_input(const struct saved_files *files, struct str bytes)
     return false;
 }
 
-/* ---- searching a directory ---- */
+/* ---- the observer ---- */
 
-enum pass {
-    PASS_INPUTS, /* before the start, where all files are winnow's */
-    PASS_STAMPS, /* before the start */
-    PASS_COLLECT,
-    PASS_RESULTS /* also collects; in the project */
-};
-
-struct search {
-    struct saved_files *files;
-    const char *root;
-    enum pass pass;
-};
-
-/* Without the ctime, which changes when a working copy makes a hard link. */
-static char *stamp_of(const struct stat *status)
+static bool is_readable(const struct trial_file *file)
 {
-    return mem_printf("%llu %lld %lld.%ld", (unsigned long long)status->st_ino,
-                      (long long)status->st_size, (long long)status->st_mtim.tv_sec,
-                      status->st_mtim.tv_nsec);
+    return file->content != NULL && !file->is_link && !file->is_in_cache
+           && str_is_utf8(str_from(file->path));
 }
 
-static void collect_file(struct search *search, const char *path)
+static void collect_file(struct saved_files *files, const struct trial_file *found)
 {
-    struct saved_files *files = search->files;
     struct saved_file file = { .bytes = STRBUF_INIT(FILE_BYTES_MAX) };
-    if (files->saved.len < FILES_MAX && input_file_read(search->root, path, &file.bytes)
+    if (files->saved.len < FILES_MAX && delivery_wants_file(found->name)
+        && input_file_read("", found->path, &file.bytes)
         && !is_input(files, strbuf_str(&file.bytes))) {
-        file.path = mem_strdup(path);
+        file.path = mem_strdup(found->name);
         vec_push(&files->saved, file);
     } else {
         strbuf_fini(&file.bytes);
     }
 }
 
-/* A path below the project's top, as trials name it. */
-static char *path_from_workdir(const char *workdir, const char *path)
+static void add_as_input(struct saved_files *files, const struct trial_file *found)
 {
-    AUTO_STRBUF struct strbuf up = STRBUF_INIT(2 * (size_t)PATH_BYTES_MAX);
-    struct str rest = str_from(workdir);
-    struct str part;
-    while (workdir != NULL && str_split_next(&rest, '/', &part)) {
-        if (up.len == 0 && str_starts(str_from(path), part) && path[part.len] == '/') {
-            path += part.len + 1;
-        } else {
-            strbuf_adds(&up, "../");
-        }
-    }
-    return mem_printf("%s%s", strbuf_cstr(&up), path);
+    add_input(files, found->root, found->name);
 }
 
-static void
-visit_file(struct search *search, const char *path, const struct stat *status)
+/* For a directory of the trial's own; may be NULL. */
+static void visit_files(struct saved_files *files,
+                        const char *dir,
+                        void (*visit)(struct saved_files *, const struct trial_file *))
 {
-    if (search->pass == PASS_INPUTS) {
-        add_input(search->files, search->root, path);
+    CLEANUP(trial_manifest_fini) struct trial_manifest all = { .workdir = NULL };
+    if (dir != NULL) {
+        manifest_add_tree(
+            &all, (struct file_search){ PLACE_PROJECT, FILE_CREATED, .dir = dir });
     }
-    AUTO_FREE char *full = fsx_path_join(search->root, path);
-    AUTO_FREE char *stamp = stamp_of(status);
-    if (search->pass < PASS_COLLECT) {
-        json_put_str(search->files->stamps, full, stamp);
-    } else if (strcmp(json_text(search->files->stamps, full), stamp) != 0) {
-        search->files->changed++;
-        if (delivery_wants_file(path)) {
-            collect_file(search, path);
-        }
-        if (search->pass == PASS_RESULTS) {
-            const struct project *project = &search->files->spec->project;
-            AUTO_FREE char *work = project_workdir(project, search->root);
-            AUTO_FREE char *given = path_from_workdir(project->workdir, path);
-            result_files_add(search->files->results, work, given);
+    for (size_t i = 0; i < all.files.len; i++) {
+        if (is_readable(all.files.ptr[i])) {
+            visit(files, all.files.ptr[i]);
         }
     }
 }
-
-/* Homes hold the files of other trials, and environments those of packages. */
-static bool is_skipped(const struct walk *walk)
-{
-    return entry_is_home(walk->path) || entry_is_environment(walk->path)
-           || words_has(".git .winnow __pycache__ node_modules site-packages",
-                        str_from(walk->name));
-}
-
-/* Breadth first, so that a large data set does not use up the limit before the results.
- */
-static void search_tree(struct saved_files *files, const char *root, enum pass pass)
-{
-    if (root == NULL) {
-        return;
-    }
-    struct search search = { .files = files, .root = root, .pass = pass };
-    AUTO_WALK struct walk walk = walk_open(root);
-    for (size_t n = 0; n < ENTRIES_MAX && walk_next(&walk) && walk.depth <= DEPTH_MAX;
-         n++) {
-        if (walk.index == DIRECTORY_ENTRIES_MAX) {
-            walk_skip_siblings(&walk);
-        }
-        bool is_file = S_ISREG(walk.status.st_mode)
-                       || (pass == PASS_STAMPS && S_ISLNK(walk.status.st_mode));
-        if (is_file && str_is_utf8(str_from(walk.path))) {
-            visit_file(&search, walk.relative, &walk.status);
-        } else if (S_ISDIR(walk.status.st_mode) && is_skipped(&walk)) {
-            walk_prune(&walk);
-        }
-    }
-}
-
-/* ---- the observer ---- */
 
 static void on_starting(void *ctx, const struct trial_directories *directories)
 {
@@ -230,54 +156,29 @@ static void on_starting(void *ctx, const struct trial_directories *directories)
         add_input(files, directories->work,
                   json_string_value(json_array_get(paths, i)));
     }
-    search_tree(files, directories->scratch, PASS_INPUTS);
-    search_tree(files, directories->top, PASS_STAMPS);
-    search_tree(files, directories->checkpoint, PASS_STAMPS);
-    if (files->writes.found != NULL) {
-        IGNORE_ERR(clock_gettime(CLOCK_REALTIME_COARSE, &files->writes.since),
-                   "the clock of files is there");
-        write_log_begin(directories->scratch);
-    }
-}
-
-static void read_writes(const struct saved_files *files,
-                        const struct trial_directories *directories)
-{
-    AUTO_FREE char *project = NULL;
-    AUTO_FREE char *copy = NULL;
-    if (fsx_real_path(directories->original, &project, NULL) != ERR_OK
-        || fsx_real_path(directories->top, &copy, NULL) != ERR_OK) {
-        return;
-    }
-    struct outside_writes writes = files->writes;
-    writes.project = project;
-    writes.copy = copy;
-    outside_writes_read(&writes, directories);
-    const char *path = NULL;
-    json_t *before = NULL;
-    json_object_foreach(files->stamps, path, before)
-    {
-        struct stat status;
-        AUTO_FREE char *now = lstat(path, &status) == 0 ? stamp_of(&status) : NULL;
-        if (text_has_head(path, directories->top, '/')
-            && strcmp(text_or(now, ""), json_string_value(before)) != 0) {
-            AUTO_FREE char *original =
-                mem_printf("%s%s", project, path + strlen(directories->top));
-            outside_writes_add_replaced(&writes, original);
-        }
-    }
+    visit_files(files, directories->scratch, add_as_input);
 }
 
 static void on_exited(void *ctx, const struct trial_directories *directories)
 {
     struct saved_files *files = ctx;
+    const struct trial_manifest *manifest = directories->manifest;
     if (files->writes.found != NULL) {
-        read_writes(files, directories);
+        outside_writes_read(files->writes, directories);
     }
-    search_tree(ctx, directories->top, PASS_RESULTS);
-    files->wrote = files->changed > 0;
-    search_tree(ctx, directories->scratch, PASS_COLLECT);
-    search_tree(ctx, directories->checkpoint, PASS_COLLECT);
+    for (size_t i = 0; i < manifest->files.len; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        if (file->place == PLACE_PROJECT && file->change != FILE_UNCHANGED
+            && is_readable(file) && !text_has_head(file->name, "..", '/')) {
+            AUTO_FREE char *given =
+                project_path_relative(manifest->workdir, file->name);
+            files->wrote = true;
+            collect_file(files, file);
+            result_files_add(files->results, directories->work, given);
+        }
+    }
+    visit_files(files, directories->scratch, collect_file);
+    visit_files(files, directories->checkpoint, collect_file);
 }
 
 struct saved_files *saved_files_create(const struct sweep_spec *spec)
@@ -285,7 +186,6 @@ struct saved_files *saved_files_create(const struct sweep_spec *spec)
     struct saved_files *files = mem_alloc(sizeof *files);
     files->observer = (struct trial_observer){ on_starting, on_exited, files };
     files->spec = spec;
-    files->stamps = json_object();
     files->results = json_array();
     return files;
 }
@@ -302,7 +202,6 @@ void saved_files_destroy(struct saved_files *files)
     vec_fini(&files->saved);
     vec_fini(&files->inputs);
     mem_free(files->merged);
-    json_decref(files->stamps);
     json_decref(files->results);
     mem_free(files);
 }

@@ -2,6 +2,7 @@
 /* code.c – selects and hashes the files of a sweep's package. */
 #include "client/project/project.h"
 
+#include "agent/prepare/code_use.h"
 #include "agent/prepare/env_recipe.h"
 #include "base/sys/fsx.h"
 #include "client/project/inputs.h"
@@ -158,6 +159,36 @@ static struct env_texts list_unshared(const struct sweep_spec *spec)
     return list;
 }
 
+static void add_with_parents(struct map_str *paths, const char *path)
+{
+    for (size_t len = strlen(path); len > 0; len--) {
+        if (path[len] == '/' || path[len] == '\0') {
+            map_str_set(paths, str_from_n(path, len), NULL);
+        }
+    }
+}
+
+/* The program and the code of its version, which are frozen even if git ignores them.
+ */
+static void
+add_used_code(struct map_str *used, const char *root, const struct sweep_spec *spec)
+{
+    CLEANUP(code_use_fini) struct code_use use = { .computes_names = false };
+    AUTO_FREE char *program =
+        project_path_from_top(spec->project.workdir, command_word(spec->command, 0));
+    code_paths paths = code_files_find(root);
+    add_with_parents(used, program);
+    code_use_add_sweep(&use, spec->text, &paths);
+    code_use_follow(&use, root, &paths);
+    for (size_t i = 0; i < paths.len; i++) {
+        if (file_role_of(paths.ptr[i], true) == ROLE_CODE
+            && code_use_covers(&use, paths.ptr[i])) {
+            add_with_parents(used, paths.ptr[i]);
+        }
+    }
+    vec_destroy_all(&paths, mem_free);
+}
+
 struct package_filter code_filter(const struct spec_file *file,
                                   const struct sweep_spec *spec)
 {
@@ -169,26 +200,26 @@ struct package_filter code_filter(const struct spec_file *file,
         without = list_left_out(file, spec, root);
     }
     struct env_texts unshared = list_unshared(spec);
-    return (struct package_filter){
-        .sharing = sharing_of(file, spec),
-        .is_frozen = spec->project.freeze,
-        .program = spec->project.freeze && spec->command != NULL
-                       ? project_path_from_top(spec->project.workdir,
-                                               command_word(spec->command, 0))
-                       : NULL,
-        .workdir = spec->project.workdir,
-        .unshared = unshared.items,
-        .unshared_len = unshared.len,
-        .only = only.items,
-        .only_len = only.len,
-        .without = without.items,
-        .without_len = without.len
-    };
+    struct map_str code = { 0 };
+    add_with_parents(&code, text_or(spec->project.workdir, ""));
+    if (spec->project.freeze && spec->command != NULL) {
+        add_used_code(&code, file->project.root, spec);
+    }
+    return (struct package_filter){ .sharing = sharing_of(file, spec),
+                                    .is_frozen = spec->project.freeze,
+                                    .code = code,
+                                    .workdir = spec->project.workdir,
+                                    .unshared = unshared.items,
+                                    .unshared_len = unshared.len,
+                                    .only = only.items,
+                                    .only_len = only.len,
+                                    .without = without.items,
+                                    .without_len = without.len };
 }
 
 void code_filter_fini(struct package_filter *filter)
 {
-    mem_free(filter->program);
+    map_str_fini(&filter->code);
     env_texts_fini(&(struct env_texts){ filter->only, filter->only_len });
     env_texts_fini(&(struct env_texts){ filter->without, filter->without_len });
     env_texts_fini(&(struct env_texts){ filter->unshared, filter->unshared_len });

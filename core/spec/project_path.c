@@ -31,6 +31,22 @@ const char *project_path_from_workdir(const char *workdir, const char *path)
     return text_has_head(path, workdir, '/') ? path + strlen(workdir) + 1 : NULL;
 }
 
+char *project_path_relative(const char *dir, const char *path)
+{
+    AUTO_STRBUF struct strbuf up = STRBUF_INIT(SIZE_MAX / 2);
+    struct str rest = str_from(text_or(dir, ""));
+    struct str part;
+    while (rest.len > 0 && str_split_next(&rest, '/', &part)) {
+        if (up.len == 0 && strcspn(path, "/") == part.len
+            && str_starts(str_from(path), part)) {
+            path += part.len + (path[part.len] == '/');
+        } else {
+            strbuf_adds(&up, "../");
+        }
+    }
+    return mem_printf("%s%s", strbuf_cstr(&up), path[0] != '\0' ? path : ".");
+}
+
 bool project_path_contains(const char *outer, const char *inner)
 {
     return outer != NULL && inner != NULL

@@ -13,6 +13,8 @@ char *project_path_from_top(const char *workdir, const char *path) MUST_USE;
 char *project_path_inside(const char *workdir, const char *path) MUST_USE;
 /* The end of `path`; NULL if it is not below the working directory. */
 const char *project_path_from_workdir(const char *workdir, const char *path);
+/* The way from a directory to `path`; both start at the top. Owned. */
+char *project_path_relative(const char *dir, const char *path) MUST_USE;
 /* Whether `inner` is `outer` or below it. False if either is NULL. */
 bool project_path_contains(const char *outer, const char *inner);
 

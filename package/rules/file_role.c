@@ -4,6 +4,9 @@
 
 #include "base/base.h"
 
+/* A larger file with the name of a config file or a prompt is data. */
+#define TEXT_BYTES_MAX (1 << 20)
+
 static const char *const extensions[ROLE_OTHER] = {
     [ROLE_CODE] = (".py .pyx .sh .bash .R .r .jl .m .lua .pl .rb .js .ts .jar .so "
                    ".ipynb .c .cc .cpp .cu .cuh .h .hpp .go .rs"),
@@ -59,11 +62,31 @@ enum file_role file_role_of(const char *path, bool is_executable)
     return has_model_name(path) ? ROLE_MODEL : ROLE_OTHER;
 }
 
-bool directory_is_tool_output(const char *name)
+bool file_is_source(const char *path, bool is_executable, uint64_t size)
 {
-    return name[0] == '.'
-           || str_list_has(
-               STR_LIT("__pycache__ node_modules mlruns mlartifacts wandb "
-                       "lightning_logs catboost_info winnow-files winnow-checkpoint"),
-               ' ', name);
+    enum file_role role = file_role_of(path, is_executable);
+    return role == ROLE_CODE || (role == ROLE_CONFIG && size <= TEXT_BYTES_MAX);
+}
+
+/* Programs write such files only now and then, which looks like an edit. */
+static bool has_result_name(const char *path)
+{
+    const char *name = text_base_name(path);
+    AUTO_FREE char *top = mem_strndup(path, strcspn(path, "/"));
+    AUTO_FREE char *word = mem_strndup(name, strcspn(name, "._-"));
+    return str_list_has(STR_LIT("out output outputs results runs logs checkpoints"),
+                        ' ', top)
+           || ((str_ends(str_from(name), STR_LIT(".json")) || file_is_text_input(name))
+               && str_list_has(
+                   STR_LIT("best result results metrics scores history log out"), ' ',
+                   word));
+}
+
+bool file_is_versioned(const char *path, bool is_executable, uint64_t size)
+{
+    enum file_role role = file_role_of(path, is_executable);
+    if (role == ROLE_CONFIG || file_is_text_input(path)) {
+        return size <= TEXT_BYTES_MAX && !has_result_name(path);
+    }
+    return role == ROLE_CODE && size <= CODE_FILE_BYTES_MAX;
 }

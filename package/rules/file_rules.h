@@ -8,6 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "package/rules/entry_names.h"
+
 /* ---- file_role.c: what a name says about a file. Paths are relative to the project.
  */
 
@@ -25,8 +27,13 @@ enum file_role file_role_of(const char *path, bool is_executable);
 bool file_is_script(const char *path);
 /* A prompt, template or query, if a program reads it. */
 bool file_is_text_input(const char *path);
-/* Whether a directory of that name holds a tool's records or caches, and so no code. */
-bool directory_is_tool_output(const char *name);
+/* Code, or a config file. A frozen project's package has these whatever their weight.
+ */
+bool file_is_source(const char *path, bool is_executable, uint64_t size);
+
+#define CODE_FILE_BYTES_MAX (64 << 20)
+/* Whether an edit of it makes another version of the code, if a sweep uses it. */
+bool file_is_versioned(const char *path, bool is_executable, uint64_t size);
 
 /* ---- placement.c: how a working copy gets an entry of the user's directory. */
 

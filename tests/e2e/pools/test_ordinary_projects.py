@@ -186,13 +186,14 @@ open("notes.txt", "a").write("changed")"""
     rules = "artifacts: [{path: '*.png'}]\nkeep_files: "
     write_project(lab, "p", f"{PYTHON} train.py", code, rules + "{best: 2, size: 4KiB}")
     printed = run(lab, "p", site=site)
-    kept = ["plot.png", "notes.txt", "out/model.pt"]
-    equal(files(lab), {4: ["plot.png"], 1: ["plot.png", "big", *kept[1:]], 3: kept})
-    assert "discarded" not in printed and "reproduce" not in lab.winnow("best", "s").err
+    small = ["linked.winnow-link", "notes.txt", "out/model.pt"]
+    equal(files(lab), {4: ["plot.png"], 1: ["plot.png", ".hidden", "big", *small],
+                       3: ["plot.png", ".hidden", *small]})
+    assert "did not store" not in printed and "reproduce" not in lab.winnow("best", "s").err
     assert re.search(r"not kept; `winnow reproduce \w+/2`", lab.winnow("artifacts", "s/2").err)
 
     write_project(lab, "p", f"{PYTHON} train.py", code, rules + "false")
-    assert "discarded" not in run(lab, "p", "--new", site=site)
+    assert "did not store" not in run(lab, "p", "--new", site=site)
     equal(files(lab), {x: ["plot.png"] for x in (4, 1, 3)})
     assert "reproduce" not in lab.winnow("best", "s").err
 
@@ -331,7 +332,8 @@ def test_which_checkpoints_are_kept(lab):
         printed = run(lab, "p", "--new", *options, site=site)
         kept = {x: [path for path in paths if path != "out/model.pt"]
                 for x, paths in files(lab).items()}
-        equal(kept, {x: ["winnow-checkpoint/.meta", "winnow-checkpoint/last"] for x in xs}, keep)
+        names = [f"winnow-checkpoint/{name}" for name in (".meta", "last", "outside.winnow-link")]
+        equal(kept, {x: names for x in xs}, keep)
         equal("winnow artifacts s/" in printed, bool(xs), printed)
         equal("winnow artifacts s/" in lab.winnow("best", "s").err, bool(xs), keep)
         equal(glob.glob(lab.path("shared/*/*")), [], "directories of finished trials")
@@ -342,12 +344,12 @@ def test_checkpoints_with_large_or_invalid_files(lab):
     write_project(lab, "p", f"{PYTHON} train.py", SAVE.format(size=2000),
                   "keep_files: {best: 1, size: 1KiB}")
     printed = run(lab, "p", "--set", "run.checkpoint=local")
-    assert "discarded" not in printed, printed
+    assert "did not store" not in printed, printed
     equal(lab.winnow("artifacts", "s/best", "winnow-checkpoint/last", "--to", "-").out, "1" * 2000)
     write_project(lab, "p", f"{PYTHON} train.py",
                   SAVE.format(size=2000) + "\nopen(saved + '/control' + chr(1), 'w')")
     printed = run(lab, "p", "--new", "--set", "run.checkpoint=local")
-    assert re.search("discarded 'control.* of the checkpoint of trial", printed), printed
+    assert re.search("did not store 'control.' of trial", printed), printed
     printed = run(lab, "p", "--new", "--set", f"run.checkpoint={{path: {lab.path('shared')}}}")
     for text in (printed, lab.winnow("best", "s").err):
         directory = re.search("stay until you remove them: '(.*)'", text).group(1)

@@ -108,7 +108,8 @@ def models_in_hidden_directories_are_kept(lab):
               "echo val_loss=$2\n")
     init(lab, RUN + "--trials 1 sh k.sh c 0.1..1")
     equal(sorted(file["path"] for file in lab.json("artifacts", "last/best")),
-          [f"winnow-files/{name}/m.pt" for name in (".new", ".old", "a/.b")])
+          [f"winnow-files/{place}/{name}" for place in (".new", ".old", "a/.b")
+           for name in ("m.pt", "x")])
 
 
 def help_without_placeholders(lab):

@@ -53,6 +53,21 @@ def test_cache_that_also_holds_the_snapshot(lab: Lab) -> None:
     subprocess.run(["chmod", "-R", "u+w", lab.path("user")], check=True)
 
 
+def test_temporary_file_of_a_program_without_libc(lab: Lab) -> None:
+    """As W&B's service leaves one for the script to remove. Neither that nor a cache is output."""
+    lab.env["HOME"] = lab.path("user")
+    lab.env.pop("XDG_CACHE_HOME")
+    port = lab.path("port")
+    lab.write("p/train.sh", f"env -u LD_PRELOAD touch {port}$$; rm {port}$$\n"
+                            "mkdir -p ~/.cache/hub; echo $1 >~/.cache/hub/index\n"
+                            "echo val_loss=$1\n")
+    lab.folder, top = lab.path("p"), lab.folder
+    lab.winnow("init", "--run", "--trials", "2", "--http", "none", "sh", "train.sh", "0.1..0.9")
+    assert "keep_files: true" in lab.read("sweep.yaml"), lab.read("sweep.yaml")
+    lab.folder = top
+    subprocess.run(["chmod", "-R", "u+w", lab.path("user")], check=True)
+
+
 def test_advice_for_a_sibling(lab: Lab) -> None:
     lab.write("a/models/m.pt", "")
     script = "echo $1 >../models/m.pt"
@@ -92,4 +107,5 @@ test -d 'my data' || { mkdir 'my data'; for i in 1 2 3; do truncate -s 3M "my da
 
 
 main(test_collisions, test_cache_that_also_holds_the_snapshot, test_advice_for_a_sibling,
-     test_large_file_is_not_truncated_through_its_link, test_prepared_data)
+     test_large_file_is_not_truncated_through_its_link, test_prepared_data,
+     test_temporary_file_of_a_program_without_libc)

@@ -84,6 +84,32 @@ def test_best_trial_exceeds_the_size(lab: Lab) -> None:
     check_stored(lab, files, "1 7", "seeds/best")
 
 
+def test_links_and_hidden_files(lab: Lab) -> None:
+    outside = lab.write("outside/data", "")
+    files = {"run/epoch1/model.pt": 2 * MIB, "run/.hydra/config.yaml": 100}
+    write_sweep(lab, files, before="mkdir -p run/epoch1 run/.hydra .cache; touch .cache/x",
+                after=f"cd run; ln -s epoch1 best; ln -s $PWD/epoch1/model.pt best.pt; "
+                      f"ln -s {os.path.dirname(outside)} data; echo loss=$1")
+    lab.winnow(*RUN)
+    for _ in range(2):  # over the first download
+        lab.winnow("artifacts", "s/best", "--to", "out")
+        run = Path(lab.path("out/winnow-files/run"))
+        equal(os.listdir(run.parent), ["run"])
+        equal(sorted(os.listdir(run)), [".hydra", "best", "best.pt", "data.winnow-link", "epoch1"])
+        equal(os.readlink(run / "best"), "epoch1")
+        equal((run / "data.winnow-link").read_text(), os.path.dirname(outside))
+        assert (run / "best.pt").read_bytes() == content("1", "run/epoch1/model.pt", 2 * MIB)
+
+
+def test_more_files_than_can_be_logged(lab: Lab) -> None:
+    write_sweep(lab, {"model.pt": 100}, (1,),
+                after="mkdir p; cd p; seq 10100 | xargs touch; echo loss=$1")
+    result = lab.winnow(*RUN)
+    equal(len(lab.json("artifacts", "s/best")), 10101, result)
+    equal(lab.winnow("artifacts", "s/best", "winnow-files/model.pt", "--to", "-").out[:10],
+          "1 model.pt")
+
+
 def test_runner_up_wins_after_confirm(lab: Lab) -> None:
     write_sweep(lab, MODEL, after=f"[ -e {lab.path('flip')} ] && echo loss=-$1 || echo loss=$1",
                 keep_files={"best": 3, "size": "5MiB"})

@@ -44,6 +44,18 @@ def next_command_takes_edits(lab, place=LOCAL):
     lab.check_replay()
 
 
+def ignored_library_is_frozen(lab):
+    lab.write("p/.gitignore", "third_party/\n")
+    library = lab.write("p/third_party/lib/net.sh", "loss=1\n")
+    lab.write("p/third_party/lib/weights.pt", "w" * 2_000_000)
+    script(lab, "$loss", ". third_party/lib/net.sh; test -s third_party/lib/weights.pt || exit 1; "
+                         f"echo loss=2 1<>{library}")
+    run(lab, 2, FROZEN, "env WINNOW_FLUSH=0 sh t.sh {x}")
+    text = run(lab, 3, FROZEN, "env WINNOW_FLUSH=0 sh t.sh {x}")
+    equal(values(lab), [1, 1, 2])
+    assert MIXED + "('third_party/lib/net.sh')" in text, text
+
+
 def in_a_pool(lab):
     Project(lab, 0)
     next_command_takes_edits(lab, POOL)
@@ -169,4 +181,5 @@ def edit_in_place(lab):
 
 main(next_command_takes_edits, in_a_pool, other_files_and_the_key, failed_repeats_get_the_fix,
      resume_takes_the_base_config, confirm_and_reproduce, cells, preload, workflow,
-     outputs_are_no_version, only_used_files_count, words_are_no_imports, edit_in_place)
+     outputs_are_no_version, only_used_files_count, words_are_no_imports, edit_in_place,
+     ignored_library_is_frozen)

@@ -18,6 +18,7 @@
 struct scene {
     struct tmpdir dir;
     struct capture capture;
+    struct kept_files kept;
 };
 
 static void scene_init(struct scene *scene)
@@ -37,9 +38,28 @@ static void scene_fini(struct scene *scene)
     tmpdir_fini(&scene->dir);
 }
 
+static void take_as(struct scene *scene, enum file_place place)
+{
+    AUTO_FREE char *dir = mem_strdup(tmpdir_path(&scene->dir, "left"));
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    manifest_add_tree(&manifest, (struct file_search){ place, FILE_CREATED, dir,
+                                                       .is_temporary = true });
+    scene->kept = capture_manifest(&scene->capture, &manifest, NULL);
+}
+
 static void take(struct scene *scene)
 {
-    capture_folder(&scene->capture, tmpdir_path(&scene->dir, "left"));
+    take_as(scene, PLACE_ARTIFACTS);
+}
+
+static void take_matches(struct scene *scene, time_t since)
+{
+    AUTO_FREE char *dir = mem_strdup(tmpdir_path(&scene->dir, "left"));
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    vec_push(&manifest.patterns, "*.pt");
+    vec_push(&manifest.patterns, "sub/**");
+    manifest_add_matches(&manifest, dir, (struct timespec){ since, 0 });
+    capture_manifest(&scene->capture, &manifest, NULL);
 }
 
 /* Its place among the files, or their number when it is not there. */
@@ -111,8 +131,9 @@ static void test_follows_links_that_stay_inside_only(void **state)
     assert_int_equal(get(&scene, "sub/up").size, 5);
     assert_false(has(&scene, "out"));
     assert_false(has(&scene, "abs"));
-    assert_int_equal(scene.capture.files.len, 3);
-    assert_int_equal(scene.capture.left_out, 4);
+    assert_int_equal(get(&scene, "sub/dir.winnow-link").size, strlen("../."));
+    assert_int_equal(scene.capture.files.len, 4);
+    assert_int_equal(scene.capture.left_out, 3);
     assert_said(&scene, "artifact 'out' is a symlink that points outside");
     scene_fini(&scene);
 }
@@ -202,22 +223,36 @@ static void test_matches_what_changed_since(void **state)
 {
     UNUSED(state);
     struct scene scene;
-    static const char *const patterns[] = { "*.pt", "sub/**" };
-    struct capture_filter filter = { .patterns = patterns, .patterns_len = 2 };
     scene_init(&scene);
     tmpdir_write(&scene.dir, "left/a.pt", "1");
     tmpdir_write(&scene.dir, "left/a.txt", "1");
     tmpdir_write(&scene.dir, "left/sub/x", "1");
-    capture_matching(&scene.capture, tmpdir_path(&scene.dir, "left"), &filter);
+    take_matches(&scene, 1);
     assert_int_equal(scene.capture.files.len, 2);
     assert_true(has(&scene, "a.pt"));
     assert_true(has(&scene, "sub/x"));
     assert_true(fsx_exists(tmpdir_path(&scene.dir, "left/a.pt"))); /* not ours */
     capture_fini(&scene.capture);
-    filter.since.tv_sec = INT32_MAX;
     capture_init(&scene.capture, tmpdir_path(&scene.dir, "kept"), 8, 1024, NULL);
-    capture_matching(&scene.capture, tmpdir_path(&scene.dir, "left"), &filter);
+    take_matches(&scene, INT32_MAX);
     assert_int_equal(scene.capture.files.len, 0);
+    scene_fini(&scene);
+}
+
+static void test_checkpoint_stays_and_its_losses_are_counted(void **state)
+{
+    UNUSED(state);
+    struct scene scene;
+    scene_init(&scene);
+    tmpdir_write(&scene.dir, "left/state", "1");
+    tmpdir_write(&scene.dir, "left/line\nbreak", "1");
+    take_as(&scene, PLACE_CHECKPOINT);
+    assert_true(has(&scene, "winnow-checkpoint/state"));
+    assert_true(fsx_exists(tmpdir_path(&scene.dir, "left/state")));
+    assert_int_equal(scene.kept.planned, 2);
+    assert_int_equal(scene.kept.lost, 1);
+    assert_true(scene.kept.lost_checkpoint);
+    assert_string_equal(scene.kept.first_lost.text, "line?break");
     scene_fini(&scene);
 }
 
@@ -247,6 +282,7 @@ int main(void)
         TEST(test_takes_the_agents_own_file_as_it_is),
         TEST(test_counts_what_it_does_not_list),
         TEST(test_matches_what_changed_since),
+        TEST(test_checkpoint_stays_and_its_losses_are_counted),
         TEST(test_ends_soon_when_cancelled),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,12 +4,13 @@
 #include "tests/lib/test.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
 
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
 
@@ -164,6 +165,55 @@ static void test_changes_are_undone(void **state)
     }
 }
 
+/* Letters for the changes, each followed by a name and by the target of a link. */
+static void describe_changes(struct work_copy *copy, struct strbuf *out)
+{
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    VEC(char *) lines = { 0 };
+    work_copy_list_changes(copy, &manifest);
+    for (size_t i = 0; i < manifest.files.len; i++) {
+        const struct trial_file *file = manifest.files.ptr[i];
+        vec_push(&lines,
+                 mem_printf("%c:%s%s%s", "CRUX"[file->change], file -> name,
+                            file -> link != NULL ? ">" : "", text_or(file->link, "")));
+    }
+    if (lines.len > 0) {
+        qsort(lines.ptr, lines.len, sizeof *lines.ptr, compare_texts);
+    }
+    for (size_t i = 0; i < lines.len; i++) {
+        strbuf_addf(out, "%s%s", i > 0 ? " " : "", lines.ptr[i]);
+    }
+    vec_destroy_all(&lines, mem_free);
+}
+
+static void test_manifest_has_the_changes(void **state)
+{
+    static const char *const rows[][2] = {
+        { "cat lib/data ../beside/data >/dev/null", "" },
+        { "printf 54321 >lib/data; touch -r run.sh lib/data", "R:lib/data" },
+        { "mkdir -p a/.b; touch a/.b/c .d", "C:.d C:a/.b/c" },
+        { "rm run.sh; rm -r lib", "X:lib X:lib/data X:run.sh" },
+        { "touch new; rm new", "" },
+        { "mkdir -p r/e1; ln -s e1 r/best; ln -s \"$PWD/lib\" r/abs; ln -s run.sh same",
+          "C:r/abs>../lib C:r/best>e1 C:same" },
+        { "ln -s /nowhere gone", "C:gone>/nowhere" },
+        { "rm -r lib; ln -s . lib", "R:lib>. X:lib/data" },
+        { "mkdir ../m; touch ../m/a ../../b", "C:../../b C:../m/a" },
+        { "mkdir -p .cache lib/__pycache__ env t; touch .cache/a lib/__pycache__/b "
+          "env/pyvenv.cfg t/CACHEDIR.TAG",
+          "" },
+    };
+    struct fixture *f = *state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        AUTO_STRBUF struct strbuf changes = STRBUF_INIT(1024);
+        struct work_copy *copy = take_made(f);
+        shell(work_copy_dir(copy), rows[i][0]);
+        describe_changes(copy, &changes);
+        assert_string_equal(strbuf_cstr(&changes), rows[i][1]);
+        release(f, copy);
+    }
+}
+
 static void test_paths_that_leave_the_copy(void **state)
 {
     struct fixture *f = *state;
@@ -266,6 +316,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_untouched_copy_serves_the_next_attempt,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_changes_are_undone, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_manifest_has_the_changes, setup, teardown),
         cmocka_unit_test_setup_teardown(test_paths_that_leave_the_copy, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_only_changes_are_copied_again, setup,

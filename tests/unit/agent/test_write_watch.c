@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "agent/process/write_watch.h"
+#include "agent/files/write_watch.h"
 #include "base/bits.h"
 #include "base/text.h"
 #include "tests/lib/test.h"
@@ -49,16 +49,19 @@ static void test_cases(void **state)
         tmpdir_init(&dir);
         assert_int_equal(mkdir(tmpdir_path(&dir, SWEEP_ID), 0700), 0);
         AUTO_STRBUF struct strbuf reported = STRBUF_INIT(1024);
-        struct write_watches watches = { 0 };
+        struct map_u64 watches = { 0 };
         struct write_watch *watch = write_watch_of(&watches, 1);
         for (time_t k = 0; k < TRIALS; k++) {
-            struct write_scan scan;
+            CLEANUP(trial_writes_fini) struct trial_writes writes = { 0 };
             write_watch_trial_started(watch, (struct timespec){ 100 + k, 0 });
             write_files(&dir, str_from(cases[i].writes[k]), 100 + k);
-            if (write_watch_trial_finished(watch, &scan)) {
-                write_scan_run(&scan, dir.path);
-                AUTO_FREE char *path = write_watch_compare(watch, &scan);
-                strbuf_adds(&reported, text_or(path, ""));
+            if (write_watch_trial_finished(watch, &writes)) {
+                write_scan_run(&writes, dir.path);
+                const char *path =
+                    file_versions_collision(&writes.scanned, &watch->scanned);
+                watch->has_reported = path != NULL;
+                strbuf_adds(&reported, path != NULL ? path + strlen(dir.path) + 1 : "");
+                file_versions_merge(&watch->scanned, &writes.scanned);
             }
         }
         write_watches_fini(&watches);

@@ -127,7 +127,7 @@ static void expect_round_trip(const char *entries, const char *odd_name)
     assert_ok(package_unpack(tar, copy, NULL, &f.err), &f.err);
     assert_ok(data_hash(copy, NULL, &unpacked, &f.err), &f.err);
     assert_string_equal(unpacked.hash.hex, hashed.hash.hex);
-    assert_ok(package_remove(copy, &f.err), &f.err);
+    assert_ok(fsx_remove_tree(copy, &f.err), &f.err);
 }
 
 static void test_packages_keep_the_hash(void **state)

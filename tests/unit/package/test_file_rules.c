@@ -79,11 +79,42 @@ static void test_roles(void **state)
     assert_int_equal(file_role_of("README", false), ROLE_OTHER);
 }
 
+static void test_names(void **state)
+{
+    static const struct {
+        const char *path, *project;
+        enum name_kind kind;
+    } paths[] = {
+        { "/users/a/p/out/model.pt", "/users/a/p", NAME_ORDINARY },
+        { "/users/a/.work/p/model.pt", "/users/a/.work/p", NAME_ORDINARY },
+        { "/users/a/.work/q/model.pt", "/users/a/.work/p", NAME_ORDINARY },
+        { "/users/a/.works/model.pt", "/users/a/.work", NAME_HIDDEN },
+        { "/users/a/.cache/hub/x", "/users/a/p", NAME_CACHE },
+        { "/users/a/p/.hydra/config.yaml", "/users/a/p", NAME_HIDDEN },
+        { "/users/a/p/.cache", "/users/a/p", NAME_HIDDEN }, /* a file */
+        { "/users/a/p/wandb", "/users/a/p", NAME_ORDINARY },
+        { "/users/a/p/wandb/run/x", "/users/a/p", NAME_SHARED },
+        { "/users/a/p/study.db-wal", "/users/a/p", NAME_SHARED },
+        { "/users/a/p/x.db/model.pt", "/users/a/p", NAME_ORDINARY },
+        { "/users/a/p/lightning_logs/a.ckpt", "/users/a/p", NAME_OUTPUT },
+        { "/tmp/torchinductor_a/b/c.so", "/", NAME_CACHE },
+        { "/tmp/ray/session_2026-01-02_03-04-05_6_7/x", "/p", NAME_SHARED },
+    };
+    UNUSED(state);
+    for (size_t i = 0; i < ARRAY_LEN(paths); i++) {
+        if (path_kind_of(path_after_project(paths[i].path, paths[i].project))
+            != paths[i].kind) {
+            fail_msg("%s", paths[i].path);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_placements),
         cmocka_unit_test(test_roles),
+        cmocka_unit_test(test_names),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -62,7 +62,7 @@ static char *contents(struct lab *lab)
     const char *out = tmpdir_path(&lab->dir, "out");
     assert_ok(package_unpack(tar, out, NULL, &lab->err), &lab->err);
     char *text = tree_read(out);
-    assert_ok(package_remove(out, &lab->err), &lab->err);
+    assert_ok(fsx_remove_tree(out, &lab->err), &lab->err);
     return text;
 }
 

@@ -55,7 +55,7 @@ static void try_archive(struct str line)
     }
     if (got == ERR_OK) {
         assert_unpacked(file, out, line);
-        assert_ok(package_remove(out, &err), &err);
+        assert_ok(fsx_remove_tree(out, &err), &err);
     } else if (str_find(str_from(err.msg), line) == strlen(err.msg) && line.len > 0) {
         fail_msg("%.*s: '%s' does not say '%.*s'", STR_ARG(name), err.msg,
                  STR_ARG(line));
@@ -111,12 +111,12 @@ static int read_only(const char *folder)
         || unlink(run) == 0) {
         return 2;
     }
-    if (package_remove(out, &err) != ERR_OK || fsx_exists(out)) {
+    if (fsx_remove_tree(out, &err) != ERR_OK || fsx_exists(out)) {
         return 3;
     }
     /* Folders that hold nothing but folders. */
     return package_unpack("folders.tar", out, NULL, &err) == ERR_OK
-                   && package_remove(out, &err) == ERR_OK && !fsx_exists(out)
+                   && fsx_remove_tree(out, &err) == ERR_OK && !fsx_exists(out)
                ? 0
                : 4;
 }

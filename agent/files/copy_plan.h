@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* copy_plan.h – the entries of a working copy. Blocking; any thread. */
-#ifndef AGENT_PROCESS_COPY_PLAN_H
-#define AGENT_PROCESS_COPY_PLAN_H
+#ifndef AGENT_FILES_COPY_PLAN_H
+#define AGENT_FILES_COPY_PLAN_H
 
-#include "agent/process/directories.h"
+#include "agent/files/work_copy.h"
 #include "core/spec/sweep_spec.h"
 
 /* All borrowed. */
@@ -40,6 +40,8 @@ struct copy_entry {
     bool needs_stamp;            /* while the copy is made */
     bool is_searched;            /* for the files that an attempt wrote */
     struct dataset_dir *dataset; /* its files have no entries; owned; NULL: they do */
+    VEC(char *) added;           /* see copy_entry_list_added */
+    bool is_listed;              /* that is still valid */
 };
 
 /* Starts zeroed. */
@@ -69,20 +71,18 @@ void copy_plan_fini(struct copy_plan *plan);
 
 struct dataset_dir {
     VEC(uint64_t) links; /* sorted digests of their names and inodes */
-    /* If is_listed, since the last attempt: */
-    VEC(char *) added; /* names */
-    bool is_listed, is_complete;
+    bool is_complete;
 };
 
-/* `dir` is the entry's place in the copy. */
-void dataset_dir_list(const struct copy_plan *plan,
-                      const struct copy_entry *entry,
-                      const char *dir);
-/* Removes what was added, and makes the missing links. */
-enum err_code dataset_dir_restore(const struct copy_plan *plan,
-                                  const struct copy_entry *entry,
-                                  const char *dir,
-                                  struct err *err) MUST_USE;
+/* For any directory: lists the paths that it was not given. `dir` is its place in the
+ * copy. Returns an errno. */
+int copy_entry_list_added(const struct copy_plan *plan,
+                          struct copy_entry *entry,
+                          const char *dir);
+enum err_code dataset_dir_link_missing(const struct copy_plan *plan,
+                                       const struct copy_entry *entry,
+                                       const char *dir,
+                                       struct err *err) MUST_USE;
 void dataset_dir_destroy(struct dataset_dir *dataset);
 /* A hard link if possible, or else a symbolic one with the file's times. */
 enum err_code link_file(const struct copy_plan *plan,

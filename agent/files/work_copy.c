@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* work_copy.c – makes a directory match the plan of a copy, and keeps it for the next
  * attempt. Stamps show which entries an attempt has changed. */
-#include "agent/process/directories.h"
+#include "agent/files/work_copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,14 +9,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "agent/files/copy_plan.h"
 #include "agent/helper/stale_copies.h"
-#include "agent/process/copy_plan.h"
 #include "agent/process/scratch.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/remove_later.h"
-#include "base/sys/walk.h"
 
 /* With more, the loop does not wait for the answers of the file system. */
 #define ENTRIES_AT_ONCE_MAX 64
@@ -33,8 +32,6 @@ struct work_copy {
     bool is_made;    /* … and is ready for its attempt */
     bool is_checked; /* since its attempt ended, with this result: */
     bool is_unchanged;
-    VEC(char *) written; /* if has_written */
-    bool has_written;
     uint64_t source_id;
     struct mono made_at, kept_at;
 };
@@ -60,12 +57,10 @@ static char *full_path(const struct work_copy *copy, const char *path)
 /* A file that a program opened for update and only read need not be copied again. */
 static bool is_link_or_equal_copy(const struct stat *file, const struct stat *link)
 {
-    bool is_equal = file->st_size == link->st_size
-                    && file->st_mtim.tv_sec == link->st_mtim.tv_sec
-                    && file->st_mtim.tv_nsec == link->st_mtim.tv_nsec;
-    return file->st_mode == link->st_mode
+    return file->st_mode == link->st_mode && file->st_size == link->st_size
+           && timespec_is_same(file->st_mtim, link->st_mtim)
            && (file->st_ino == link->st_ino
-               || (is_equal && S_ISREG(file->st_mode) && file->st_nlink == 1));
+               || (S_ISREG(file->st_mode) && file->st_nlink == 1));
 }
 
 static bool is_intact(const struct work_copy *copy, const struct copy_entry *entry)
@@ -78,7 +73,7 @@ static bool is_intact(const struct work_copy *copy, const struct copy_entry *ent
     return stamp_holds(AT_FDCWD, path, &entry->stamp);
 }
 
-bool work_copy_is_unchanged(struct work_copy *copy)
+static bool is_unchanged(struct work_copy *copy)
 {
     if (!copy->is_checked) {
         copy->is_unchanged = copy->is_made && ancestors_is_unchanged(&copy->ancestors);
@@ -92,103 +87,71 @@ bool work_copy_is_unchanged(struct work_copy *copy)
 
 bool work_copy_is_plainly_unchanged(struct work_copy *copy)
 {
-    return copy->plan.entries.len <= ENTRIES_AT_ONCE_MAX
-           && work_copy_is_unchanged(copy);
+    return copy->plan.entries.len <= ENTRIES_AT_ONCE_MAX && is_unchanged(copy);
 }
 
-#define LIKELY_MODEL_BYTES ((off_t)1 << 20)
-
-/* Takes the path. Of hidden entries only models count, but a hidden file in a visible
- * subdirectory may be part of one, as `.metadata` is in PyTorch's distributed
- * checkpoints. */
-static void add_file(struct work_copy *copy, char *owned_path, off_t size)
+static void list_change(const struct work_copy *copy,
+                        const char *name,
+                        enum file_change change,
+                        struct trial_manifest *manifest)
 {
-    AUTO_FREE char *relative = owned_path;
-    const char *hidden = strstr(relative, "/.");
-    bool is_hidden =
-        relative[0] == '.' || (hidden != NULL && strchr(hidden + 1, '/') != NULL);
-    if (!is_hidden || size >= LIKELY_MODEL_BYTES
-        || file_role_of(relative, false) == ROLE_MODEL) {
-        vec_push(&copy->written, mem_take(&relative));
+    AUTO_FREE char *path = full_path(copy, name);
+    manifest_add_entry(manifest, (struct file_search){ PLACE_PROJECT, change, path,
+                                                       name, copy->ancestors.top,
+                                                       .is_temporary = true });
+}
+
+static void list_directory(const struct work_copy *copy,
+                           struct copy_entry *entry,
+                           const char *dir,
+                           struct trial_manifest *manifest)
+{
+    copy_entry_list_added(&copy->plan, entry, dir);
+    for (size_t i = 0; i < entry->added.len; i++) {
+        list_change(copy, entry->added.ptr[i], FILE_CREATED, manifest);
     }
-}
-
-/* Takes the relative path of a new or changed entry. */
-static void add_written(struct work_copy *copy, char *owned_path)
-{
-    AUTO_FREE char *relative = owned_path;
-    AUTO_FREE char *path = full_path(copy, relative);
-    struct stat status;
-    if (lstat(path, &status) != 0) {
+    if (entry->dataset == NULL || entry->dataset->is_complete) {
         return;
     }
-    if (!S_ISDIR(status.st_mode)) {
-        add_file(copy, mem_take(&relative), status.st_size);
-    } else if (!entry_is_cache(path)) {
-        AUTO_WALK struct walk walk = walk_open(path);
-        while (walk_next(&walk)) {
-            if (!S_ISDIR(walk.status.st_mode)) {
-                add_file(copy, fsx_path_join(relative, walk.relative),
-                         walk.status.st_size);
-            } else if (entry_is_cache(walk.path)) {
-                walk_prune(&walk);
+    /* A dataset's files have no entries, so its original shows which were removed. */
+    AUTO_DIR struct dir originals = dir_open(entry->source);
+    while (dir_next(&originals)) {
+        AUTO_FREE char *name = fsx_path_join(entry->path, originals.name);
+        AUTO_FREE char *path = full_path(copy, name);
+        if (!fsx_exists(path)) {
+            manifest_add_file(manifest, PLACE_PROJECT, path, name, FILE_REMOVED);
+        }
+    }
+}
+
+void work_copy_list_changes(struct work_copy *copy, struct trial_manifest *manifest)
+{
+    if (is_unchanged(copy)) {
+        return;
+    }
+    for (size_t i = 0; i < copy->plan.entries.len; i++) {
+        struct copy_entry *entry = copy->plan.entries.ptr[i];
+        AUTO_FREE char *path = full_path(copy, entry->path);
+        struct stat now;
+        /* Nothing is searched through a link that has replaced a directory. */
+        entry->is_searched = entry->parent == NULL || entry->parent->is_searched;
+        if (!entry->is_searched) {
+            manifest_add_file(manifest, PLACE_PROJECT, path, entry->path, FILE_REMOVED);
+        } else if (!is_intact(copy, entry)) {
+            bool exists = lstat(path, &now) == 0;
+            bool is_users = exists && entry->kind == COPY_HARD_LINK
+                            && now.st_ino == entry->stamp.was.st_ino;
+            entry->is_searched =
+                exists && entry->kind == COPY_DIRECTORY && S_ISDIR(now.st_mode);
+            if (entry->is_searched) {
+                list_directory(copy, entry, path, manifest);
+            } else {
+                list_change(copy, entry->path, is_users ? FILE_UPDATED : FILE_REPLACED,
+                            manifest);
             }
         }
     }
-}
-
-static void
-add_new_entries(struct work_copy *copy, const struct copy_entry *entry, const char *dir)
-{
-    if (entry->dataset != NULL) {
-        dataset_dir_list(&copy->plan, entry, dir);
-        for (size_t i = 0; i < entry->dataset->added.len; i++) {
-            add_written(copy, fsx_path_join(entry->path, entry->dataset->added.ptr[i]));
-        }
-        return;
-    }
-    AUTO_DIR struct dir names = dir_open(dir);
-    while (dir_next(&names)) {
-        AUTO_FREE char *path = fsx_path_join(entry->path, names.name);
-        if (copy_plan_find(&copy->plan, path) == NULL) {
-            add_written(copy, mem_take(&path));
-        }
-    }
-}
-
-static bool is_in_cache(const struct work_copy *copy, const struct copy_entry *entry)
-{
-    bool found = false;
-    for (; entry->parent != NULL && !found; entry = entry->parent) {
-        AUTO_FREE char *path = full_path(copy, entry->path);
-        found = entry->kind == COPY_DIRECTORY && entry_is_cache(path);
-    }
-    return found;
-}
-
-char *const *work_copy_written(struct work_copy *copy, size_t *len_out)
-{
-    for (size_t i = 0; !copy->has_written && i < copy->plan.entries.len; i++) {
-        struct copy_entry *entry = copy->plan.entries.ptr[i];
-        entry->is_searched = entry->parent == NULL || entry->parent->is_searched;
-        if (!entry->is_searched || is_intact(copy, entry)) {
-            continue;
-        }
-        AUTO_FREE char *path = full_path(copy, entry->path);
-        struct stat now;
-        bool counts = !is_in_cache(copy, entry);
-        /* Nothing is searched through a link that has replaced a directory. */
-        entry->is_searched = counts && entry->kind == COPY_DIRECTORY
-                             && lstat(path, &now) == 0 && S_ISDIR(now.st_mode);
-        if (entry->is_searched) {
-            add_new_entries(copy, entry, path);
-        } else if (counts) {
-            add_written(copy, mem_strdup(entry->path));
-        }
-    }
-    copy->has_written = true;
-    *len_out = copy->written.len;
-    return copy->written.ptr;
+    ancestors_list_changes(&copy->ancestors, manifest);
 }
 
 static void stamp_entry(const struct work_copy *copy, struct copy_entry *entry)
@@ -250,30 +213,28 @@ is_own_bytecode(const struct work_copy *copy, const char *dir, const char *path)
     return is_own;
 }
 
-static enum err_code make_directory(const struct work_copy *copy,
-                                    const struct copy_entry *entry,
-                                    struct err *err)
+static enum err_code
+make_directory(const struct work_copy *copy, struct copy_entry *entry, struct err *err)
 {
     AUTO_FREE char *dir = full_path(copy, entry->path);
     if (directory_restore(dir, entry->status.st_mode, err) != ERR_OK) {
         return err->code;
     }
-    if (entry->dataset != NULL) {
-        return dataset_dir_restore(&copy->plan, entry, dir, err);
-    }
-    AUTO_DIR struct dir entries = dir_open(dir);
-    while (dir_next(&entries)) {
-        AUTO_FREE char *name = fsx_path_join(entry->path, entries.name);
-        AUTO_FREE char *path = fsx_path_join(dir, entries.name);
-        if (copy_plan_find(&copy->plan, name) == NULL
-            && !is_own_bytecode(copy, entry->path, path)
+    int error = copy_entry_list_added(&copy->plan, entry, dir);
+    entry->is_listed = false;
+    for (size_t i = 0; i < entry->added.len; i++) {
+        AUTO_FREE char *path = full_path(copy, entry->added.ptr[i]);
+        if (!is_own_bytecode(copy, entry->path, path)
             && fsx_remove_tree(path, err) != ERR_OK) {
             return err->code;
         }
     }
-    return entries.error == 0
-               ? ERR_OK
-               : err_set_errno(err, entries.error, "cannot read '%s'", dir);
+    if (error != 0) {
+        return err_set_errno(err, error, "cannot read '%s'", dir);
+    }
+    return entry->dataset != NULL && !entry->dataset->is_complete
+               ? dataset_dir_link_missing(&copy->plan, entry, dir, err)
+               : ERR_OK;
 }
 
 static enum err_code remove_outdated(const char *path, struct err *err)
@@ -289,7 +250,7 @@ static enum err_code remove_outdated(const char *path, struct err *err)
 
 static enum err_code make_entry(const struct work_copy *copy,
                                 const struct copy_source *source,
-                                const struct copy_entry *entry,
+                                struct copy_entry *entry,
                                 struct err *err)
 {
     if (entry->kind == COPY_DIRECTORY) {
@@ -418,8 +379,7 @@ static struct work_copy *take_kept(struct work_copies *copies, uint64_t source_i
     kept->is_made = !kept->plan.is_outdated
                     && mono_diff_ms(clock_mono(), kept->made_at) < SCRATCH_TRUST_MS
                     && work_copy_is_plainly_unchanged(kept) && fsx_is_dir(kept->dir);
-    kept->is_checked = kept->has_written = false;
-    vec_destroy_all(&kept->written, mem_free);
+    kept->is_checked = false;
     return kept;
 }
 
@@ -469,7 +429,6 @@ static void work_copy_free(struct work_copy *copy)
 {
     copy_plan_fini(&copy->plan);
     ancestors_fini(&copy->ancestors);
-    vec_destroy_all(&copy->written, mem_free);
     mem_free(copy);
 }
 

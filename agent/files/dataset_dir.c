@@ -4,7 +4,7 @@
  * Unlike a symbolic link, a hard link is a file to `find -type f`, and Path.resolve()
  * stays in the copy. agent/helper/writes.c separates it from the user's file before a
  * program changes it. */
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -57,16 +57,17 @@ static bool has_own_entry(const struct copy_plan *plan,
     return copy_plan_find(plan, path) != NULL;
 }
 
-void dataset_dir_list(const struct copy_plan *plan,
-                      const struct copy_entry *entry,
-                      const char *dir)
+int copy_entry_list_added(const struct copy_plan *plan,
+                          struct copy_entry *entry,
+                          const char *dir)
 {
     struct dataset_dir *dataset = entry->dataset;
-    size_t len = dataset->links.len;
+    size_t len = dataset != NULL ? dataset->links.len : 0;
     size_t found = 0;
-    if (dataset->is_listed) {
-        return;
+    if (entry->is_listed) {
+        return 0;
     }
+    vec_destroy_all(&entry->added, mem_free);
     AUTO_DIR struct dir names = dir_open(dir);
     while (dir_next(&names)) {
         uint64_t digest = digest_of(&names);
@@ -75,17 +76,20 @@ void dataset_dir_list(const struct copy_plan *plan,
                    != NULL) {
             found++;
         } else if (!has_own_entry(plan, entry, names.name)) {
-            vec_push(&dataset->added, mem_strdup(names.name));
+            vec_push(&entry->added, fsx_path_join(entry->path, names.name));
         }
     }
-    dataset->is_listed = true;
-    dataset->is_complete &= found == len && names.error == 0;
+    if (dataset != NULL) { /* too large to list twice */
+        entry->is_listed = names.error == 0;
+        dataset->is_complete &= found == len && names.error == 0;
+    }
+    return names.error;
 }
 
-static enum err_code link_missing(const struct copy_plan *plan,
-                                  const struct copy_entry *entry,
-                                  const char *dir,
-                                  struct err *err)
+enum err_code dataset_dir_link_missing(const struct copy_plan *plan,
+                                       const struct copy_entry *entry,
+                                       const char *dir,
+                                       struct err *err)
 {
     struct dataset_dir *dataset = entry->dataset;
     AUTO_DIR struct dir originals = dir_open(entry->source);
@@ -115,29 +119,10 @@ static enum err_code link_missing(const struct copy_plan *plan,
     return ERR_OK;
 }
 
-enum err_code dataset_dir_restore(const struct copy_plan *plan,
-                                  const struct copy_entry *entry,
-                                  const char *dir,
-                                  struct err *err)
-{
-    struct dataset_dir *dataset = entry->dataset;
-    enum err_code code = ERR_OK;
-    dataset_dir_list(plan, entry, dir);
-    dataset->is_listed = false;
-    while (dataset->added.len > 0) {
-        AUTO_FREE char *name = vec_pop(&dataset->added);
-        AUTO_FREE char *path = fsx_path_join(dir, name);
-        code = code == ERR_OK ? fsx_remove_tree(path, err) : code;
-    }
-    return code != ERR_OK || dataset->is_complete ? code
-                                                  : link_missing(plan, entry, dir, err);
-}
-
 void dataset_dir_destroy(struct dataset_dir *dataset)
 {
     if (dataset != NULL) {
         vec_fini(&dataset->links);
-        vec_destroy_all(&dataset->added, mem_free);
         mem_free(dataset);
     }
 }

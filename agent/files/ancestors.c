@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ancestors.c – reproduces the directories above a project around its working copy. */
-#include "agent/process/directories.h"
+#include "agent/files/work_copy.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +46,6 @@ static bool is_system_directory(const char *path)
                         ' ', path);
 }
 
-/* `inner` is the name of the next level, or of the copy. */
 static void
 link_level(const struct ancestors *ancestors, size_t index, const char *inner)
 {
@@ -93,12 +92,18 @@ enum err_code directory_restore(const char *path, mode_t mode, struct err *err)
                : err_set_errno(err, errno, "cannot change the mode of '%s'", path);
 }
 
+/* The name of the next level, or of the copy. */
+static const char *inner_name(const struct ancestors *ancestors, size_t index)
+{
+    return text_base_name(index > 0 ? ancestors->levels.ptr[index - 1].dir
+                                    : ancestors->end);
+}
+
 static enum err_code
 make_level(const struct ancestors *ancestors, size_t index, struct err *err)
 {
     const char *dir = ancestors->levels.ptr[index].dir;
-    const char *inner = text_base_name(index > 0 ? ancestors->levels.ptr[index - 1].dir
-                                                 : ancestors->end);
+    const char *inner = inner_name(ancestors, index);
     enum err_code code = directory_restore(dir, 0700, err);
     AUTO_DIR struct dir entries = dir_open(dir);
     while (code == ERR_OK && dir_next(&entries)) {
@@ -141,6 +146,38 @@ bool ancestors_is_unchanged(const struct ancestors *ancestors)
         unchanged = stamp_holds(AT_FDCWD, level->dir, &level->stamp);
     }
     return unchanged;
+}
+
+static bool is_link_to_original(const struct ancestors *ancestors, const char *path)
+{
+    char target[PATH_BYTES_MAX + 1] = "";
+    return readlink(path, target, sizeof target - 1) > 0
+           && strcmp(target, path + strlen(ancestors->top)) == 0;
+}
+
+void ancestors_list_changes(const struct ancestors *ancestors,
+                            struct trial_manifest *manifest)
+{
+    AUTO_STRBUF struct strbuf up = STRBUF_INIT(SIZE_MAX / 2);
+    for (size_t i = 0; i < ancestors->levels.len; i++) {
+        const struct ancestor *level = &ancestors->levels.ptr[i];
+        strbuf_adds(&up, "../");
+        if (stamp_holds(AT_FDCWD, level->dir, &level->stamp)) {
+            continue;
+        }
+        AUTO_DIR struct dir entries = dir_open(level->dir);
+        while (dir_next(&entries)) {
+            AUTO_FREE char *path = fsx_path_join(level->dir, entries.name);
+            AUTO_FREE char *name = fsx_path_join(strbuf_cstr(&up), entries.name);
+            if (strcmp(entries.name, inner_name(ancestors, i)) != 0
+                && !is_link_to_original(ancestors, path)) {
+                manifest_add_entry(manifest,
+                                   (struct file_search){ PLACE_PROJECT, FILE_CREATED,
+                                                         path, name, ancestors->top,
+                                                         .is_temporary = true });
+            }
+        }
+    }
 }
 
 void ancestors_fini(struct ancestors *ancestors)

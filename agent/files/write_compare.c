@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* write_compare.c – compares the files that different trials wrote. */
-#include "agent/process/write_watch.h"
+#include "agent/files/write_watch.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/process/directories.h"
+#include "base/ascii.h"
 #include "base/sys/fsx.h"
 
 #define BLOCK_BYTES  ((off_t)64 * 1024)
@@ -14,10 +16,10 @@
 #define LARGE_BYTES  ((uint64_t)8 * 1024 * 1024)
 
 /* Of a very large file, evenly spaced blocks from the last one on. */
-static uint64_t hash_content(int fd, off_t size)
+static uint64_t hash_content(int fd, off_t size, off_t blocks_max)
 {
     AUTO_FREE char *block = mem_alloc(BLOCK_BYTES);
-    off_t step = size > BLOCKS_MAX * BLOCK_BYTES ? size / BLOCKS_MAX : BLOCK_BYTES;
+    off_t step = size > blocks_max * BLOCK_BYTES ? size / blocks_max : BLOCK_BYTES;
     uint64_t hash = (uint64_t)size;
     for (off_t end = size; end > 0; end -= step) {
         ssize_t len =
@@ -48,7 +50,8 @@ void file_versions_add(struct file_versions *set, const char *path, const char *
         return;
     }
     struct str whole = str_from(name);
-    uint64_t hash = hash_content(fd, status.st_size) ^ str_hash64(whole);
+    uint64_t hash = hash_content(fd, status.st_size, set->is_scan ? 1 : BLOCKS_MAX)
+                    ^ str_hash64(whole);
     for (size_t len = 1; len <= whole.len; len++) {
         if (len == whole.len || (name[len] == '/' && name[0] != '/')) {
             struct file_version *version = version_of(set, str_from_n(name, len));
@@ -59,45 +62,78 @@ void file_versions_add(struct file_versions *set, const char *path, const char *
     }
 }
 
-/* NULL: no other trial wrote it. */
-static const struct file_version *other_version(const struct file_versions *earlier,
-                                                const struct file_version *version)
+/* Whether a version of `set` counts, given another trial's version of its file. */
+typedef bool version_test(const struct file_versions *set,
+                          const struct file_version *version,
+                          const struct file_version *other);
+
+static bool passes(const struct file_versions *set,
+                   const struct file_versions *earlier,
+                   const struct file_version *version,
+                   version_test *test)
 {
     const struct file_version *other =
         map_str_get(&earlier->by_name, str_from(version->name));
-    return other != NULL && other->trial != version->trial ? other : NULL;
+    return other != NULL && other->trial != version->trial && test(set, version, other);
+}
+
+/* Names may be random, but the files of two trials agree in depth and extension. */
+static uint64_t shape_of(const char *path)
+{
+    const char *dot = strrchr(text_base_name(path), '.');
+    bool has_extension = dot != NULL && !ascii_is_digit(dot[1]); /* unlike "lr0.01" */
+    uint64_t shape = str_hash64(str_from(has_extension ? dot : ""));
+    for (; *path != '\0'; path++) {
+        shape += *path == '/';
+    }
+    return shape;
+}
+
+static bool has_few_alike(const struct file_versions *scan, const char *name)
+{
+    size_t count = 0;
+    const char *other = NULL;
+    for (size_t at = 0; map_str_next(&scan->by_name, &at, &other, NULL);) {
+        count += shape_of(other) == shape_of(name);
+    }
+    return count < scan->trial && count < FIRST_SCANS;
 }
 
 /* Writing the same bytes again is harmless. But trials that end together both show the
- * last writer's version, which says nothing about the other's. */
-static bool collides(const struct file_versions *earlier,
-                     const struct file_version *version)
+ * last writer's version, which says nothing about the other's.
+ *
+ * A scan does not show who wrote a file. So it passes over those that have grown, such
+ * as logs, and those of which each trial may have its own. */
+static bool collides(const struct file_versions *set,
+                     const struct file_version *version,
+                     const struct file_version *other)
 {
-    const struct file_version *other = other_version(earlier, version);
-    return other != NULL
-           && (other->hash != version->hash
-               || (other->modified.tv_sec == version->modified.tv_sec
-                   && other->modified.tv_nsec == version->modified.tv_nsec));
+    if (set->is_scan) {
+        return other->hash != version->hash && version->size <= other->size
+               && has_few_alike(set, version->name);
+    }
+    return other->hash != version->hash
+           || timespec_is_same(other->modified, version->modified);
 }
 
-static bool repeats(const struct file_versions *earlier,
-                    const struct file_version *version)
+static bool repeats(const struct file_versions *set,
+                    const struct file_version *version,
+                    const struct file_version *other)
 {
-    const struct file_version *other = other_version(earlier, version);
-    return other != NULL && other->hash == version->hash;
+    UNUSED(set);
+    return other->hash == version->hash;
 }
 
 /* A directory wins over its only file. */
 static const struct file_version *largest(const struct file_versions *set,
                                           const struct file_versions *earlier,
-                                          bool (*counts)(const struct file_versions *,
-                                                         const struct file_version *))
+                                          version_test *test)
 {
     const struct file_version *best = NULL;
     void *item = NULL;
     for (size_t at = 0; map_str_next(&set->by_name, &at, NULL, &item);) {
         const struct file_version *one = item;
-        if (counts(earlier, one)
+        if (passes(set, earlier, one, test)
             && (best == NULL || one->size > best->size
                 || (one->size == best->size && strcmp(one->name, best->name) < 0))) {
             best = one;
@@ -130,7 +166,7 @@ bool file_versions_repeated(const struct file_versions *set,
     void *item = NULL;
     for (size_t at = 0; map_str_next(&set->by_name, &at, NULL, &item);) {
         const struct file_version *one = item;
-        if (one != first && repeats(earlier, one)
+        if (one != first && passes(set, earlier, one, repeats)
             && str_eq(parent_of(one->name), parent_of(first->name))) {
             out->size += one->size;
             if (out->len < ARRAY_LEN(out->names)) {
@@ -153,9 +189,5 @@ void file_versions_merge(struct file_versions *into, const struct file_versions 
 
 void file_versions_fini(struct file_versions *set)
 {
-    void *item = NULL;
-    for (size_t at = 0; map_str_next(&set->by_name, &at, NULL, &item);) {
-        mem_free(item);
-    }
-    map_str_fini(&set->by_name);
+    map_str_destroy_all(&set->by_name, mem_free);
 }

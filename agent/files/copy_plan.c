@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* copy_plan.c – lists the entries of a working copy, as package/rules/ places them. */
-#include "agent/process/copy_plan.h"
+#include "agent/files/copy_plan.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -109,11 +109,8 @@ static enum entry_size weigh_entry(struct planner *p,
                 : entry->status.st_size <= SOURCE_BYTES_MAX && !facts->is_surplus)) {
         return SIZE_SMALL;
     }
-    enum entry_placement weight = ignored_data_place(
-        p->root, entry->path, shares_allowance ? &p->copied : &(uint64_t){ 0 });
-    return weight == ENTRY_COPIED                          ? SIZE_SMALL
-           : weight == ENTRY_LINKED && facts->is_directory ? SIZE_MANY
-                                                           : SIZE_LARGE;
+    return entry_size_of(p->root, entry->path,
+                         shares_allowance ? &p->copied : &(uint64_t){ 0 });
 }
 
 static struct entry_facts
@@ -142,7 +139,8 @@ facts_of(struct planner *p, const struct copy_entry *entry, const struct listing
             && !project_path_contains(entry->path, p->source->spec->project.workdir);
         facts.is_environment = entry_is_environment(entry->source);
         facts.is_growing = leads_to(entry->path, &p->growing);
-        facts.is_tool_output = directory_is_tool_output(text_base_name(entry->path));
+        facts.is_tool_output =
+            name_kind_of(text_base_name(entry->path), true) != NAME_ORDINARY;
         facts.is_ignored = project_ignore_matches(&p->ignore, entry->path, true);
         facts.is_nested =
             in->directory->parent != NULL && !leads_to(in->directory->path, &p->code);
@@ -187,16 +185,13 @@ static void keep_link(struct copy_entry *entry)
 static void resolve_link(const struct planner *p, struct copy_entry *entry)
 {
     AUTO_FREE char *real = NULL;
-    AUTO_STRBUF struct strbuf target = STRBUF_INIT(SIZE_MAX / 2);
     if (fsx_real_path(entry->source, &real, NULL) != ERR_OK) {
         keep_link(entry);
     } else if (project_path_contains(p->root, real)) {
         const char *rest = real + strlen(p->root);
-        for (const char *at = entry->path; *at != '\0'; at++) {
-            strbuf_adds(&target, *at == '/' ? "../" : "");
-        }
-        strbuf_adds(&target, rest[0] == '/' ? rest + 1 : ".");
-        set_source(entry, strbuf_cstr(&target));
+        AUTO_FREE char *target =
+            project_path_relative(entry->parent->path, rest + (rest[0] == '/'));
+        set_source(entry, target);
     } else {
         set_source(entry, real);
         IGNORE_ERR(leads_to(entry->path, &p->written)
@@ -499,6 +494,7 @@ const struct copy_entry *copy_plan_find(const struct copy_plan *plan, const char
 static void entry_destroy(struct copy_entry *entry)
 {
     dataset_dir_destroy(entry->dataset);
+    vec_destroy_all(&entry->added, mem_free);
     mem_free(entry->path);
     mem_free(entry->source);
     mem_free(entry);

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_manifest.h – the files that an attempt has created, changed or removed.
+ *
+ * What it was given is known in one of three ways. A working copy has a stamp for each
+ * entry. Its own directories start empty. In the user's directory, it is everything
+ * that is older than the attempt. The functions block, and run on any thread. */
+#ifndef AGENT_FILES_TRIAL_MANIFEST_H
+#define AGENT_FILES_TRIAL_MANIFEST_H
+
+#include <sys/types.h>
+#include <time.h>
+
+#include "base/base.h"
+
+enum file_place {
+    PLACE_ARTIFACTS, /* $WINNOW_ARTIFACTS, or a directory that the program logs */
+    PLACE_PROJECT,   /* a working copy and its parents, or the user's directory */
+    PLACE_CHECKPOINT,
+    PLACE_OUTSIDE, /* what trials share, as far as the preloaded library saw it */
+    PLACE_NR
+};
+
+enum file_change {
+    FILE_CREATED,
+    FILE_REPLACED,
+    FILE_UPDATED, /* in place, so possibly by someone else, or only opened for that */
+    FILE_REMOVED,
+    FILE_UNCHANGED /* it belongs to a model that the attempt has written */
+};
+
+struct trial_file {
+    enum file_place place;
+    enum file_change change;
+    char *path; /* absolute */
+    /* From the top of its place, with "../" for a copy's parents. For PLACE_OUTSIDE,
+     * the absolute path by which the program reached it. */
+    char *name;
+    const char *root; /* the directory that reading it must not leave */
+    char *content; /* below `root`: this file, or the one it links to; NULL: neither */
+    char *link;    /* the target of any other link; relative if it is below `root` */
+    bool is_link, leaves_root;
+    bool is_temporary; /* the agent will remove it, so it may be moved */
+    bool is_in_cache;
+    bool existed; /* for PLACE_OUTSIDE: before the attempt first changed it */
+    bool has_other_names;
+    uint64_t size;
+    struct timespec modified;
+};
+
+/* Starts zeroed, apart from the first two fields. */
+struct trial_manifest {
+    const char *workdir;        /* `project.workdir`; borrowed; may be NULL */
+    VEC(const char *) patterns; /* of `artifacts`, which start there; borrowed */
+    VEC(struct trial_file *) files;
+    struct map_str by_path[PLACE_NR];
+    struct map_str
+        caches;     /* the directories that were checked; not NULL if it is one */
+    struct err err; /* the first reason why it may be incomplete */
+};
+
+struct file_search {
+    enum file_place place;
+    enum file_change change;
+    const char *dir, *name; /* what is searched, and its name; that may be NULL */
+    const char *root;       /* outlives the manifest; NULL: `dir` does */
+    struct timespec since;  /* older files were given */
+    bool is_temporary;
+    bool only_patterns;               /* enters only directories that they reach */
+    size_t entries_max, siblings_max; /* 0: no limit */
+};
+
+/* Adds the files and links below a directory. Caches and environments in a project are
+ * entered only as far as a pattern reaches into them. */
+void manifest_add_tree(struct trial_manifest *manifest, struct file_search search);
+/* The same if `dir` may also be a file or a link, or may have been removed. */
+void manifest_add_entry(struct trial_manifest *manifest, struct file_search search);
+/* Adds the files in the user's directory that the patterns may name. */
+void manifest_add_matches(struct trial_manifest *manifest,
+                          const char *work_dir,
+                          struct timespec since);
+/* An MLmodel that the attempt did not write says how to load the files that it wrote
+ * beside it. If a pattern names all of that directory, this adds the rest. */
+void manifest_add_models(struct trial_manifest *manifest, const char *work_dir);
+
+struct write_scope {
+    const char *project; /* real path of the user's directory */
+    /* The tree above the copy, the checkpoint directory and the like; or NULL. */
+    const char *private_dirs[3];
+};
+
+/* Has the preloaded library log the changes of the attempt with this $WINNOW_TMP. */
+void write_log_begin(const char *tmp_dir);
+/* Adds them, apart from those to private files and those of tools, and ends the log. */
+void manifest_add_logged(struct trial_manifest *manifest,
+                         const char *tmp_dir,
+                         const struct write_scope *scope);
+
+/* Copies the strings. If the path is listed already, returns that entry. */
+struct trial_file *manifest_add_file(struct trial_manifest *manifest,
+                                     enum file_place place,
+                                     const char *path,
+                                     const char *name,
+                                     enum file_change change);
+/* NULL: it is not listed. */
+const struct trial_file *manifest_find(const struct trial_manifest *manifest,
+                                       enum file_place place,
+                                       const char *path);
+/* Whether a directory in `rest`, the end of `path`, is a cache or an environment. */
+bool manifest_is_in_cache(struct trial_manifest *manifest,
+                          const char *path,
+                          const char *rest);
+/* Opens the content for reading; -1 and errno if that fails. */
+int trial_file_open(const struct trial_file *file);
+void trial_manifest_fini(struct trial_manifest *manifest);
+
+#endif
