@@ -20,6 +20,7 @@
 #define RECEIVE_MS_MAX 10000
 /* Between two lines about files that the command waits for. */
 #define STORING_LINE_MS 5000
+#define STORING         "storing the trials' files: "
 /* Between polls that the coordinator answers at once. */
 #define POLL_PAUSE_MS 100
 
@@ -177,7 +178,12 @@ static int64_t ms_since(struct mono *since)
 static void report_storing(struct local_workers *self)
 {
     const json_t *storing = json_object_get(self->status, "storing");
-    if (self->end != LOCAL_END_FINISH || storing == NULL
+    struct agent_status agent = { .files = 0 };
+    if (self->agent != NULL && json_flag(self->status, "receiving")) {
+        agent_status(self->agent, &agent);
+    }
+    if (self->end < LOCAL_END_FINISH
+        || (agent.files == 0 && (storing == NULL || self->end != LOCAL_END_FINISH))
         || ms_since(&self->storing_line_at) < STORING_LINE_MS) {
         return;
     }
@@ -185,11 +191,11 @@ static void report_storing(struct local_workers *self)
     char left[NUM_TEXT_SIZE];
     num_format_size_about((uint64_t)json_int(storing, step), left);
     AUTO_FREE char *line =
-        mem_printf("storing the trials' files: %s left to %s", left, step);
+        json_int(storing, step) > 0 ? mem_printf(STORING "%s left to %s", left, step)
+        : agent.files > 0           ? mem_printf(STORING "%zu left", agent.files)
+                                    : mem_strdup(STORING "syncing the disk");
     self->storing_line_at = clock_mono();
-    local_workers_say(self, json_int(storing, step) > 0
-                                ? line
-                                : "storing the trials' files: syncing the disk");
+    local_workers_say(self, line);
 }
 
 static bool awaits_files(struct local_workers *self)
