@@ -33,7 +33,7 @@
 
 static const struct output_column columns[] = {
     { "cell", "cell", OUTPUT_TEXT },    { "trial", "trial", OUTPUT_TEXT },
-    { "path", "path", OUTPUT_TEXT },    { "size", "bytes", OUTPUT_TEXT },
+    { "path", "path", OUTPUT_PATH },    { "size", "bytes", OUTPUT_TEXT },
     { "time", "changed", OUTPUT_TIME }, { "attempt", "attempt", OUTPUT_TEXT },
     { "hash", "hash", OUTPUT_ID },      { "state", "state", OUTPUT_TEXT },
     { "place", "place", OUTPUT_TEXT },  { "cause", "cause", OUTPUT_TEXT },
@@ -42,12 +42,14 @@ static const struct output_column columns[] = {
 /* ---- which ------------------------------------------------------------------------
  */
 
-/* A path names itself, all below it, and what it matches as a pattern. */
+/* A path names itself, its link, all below it, and what it matches as a pattern. */
 static bool is_named(const char *path, const char *by)
 {
     struct str whole = str_from(path);
     struct str name = str_from(by);
-    bool below = str_starts(whole, name) && path[name.len] == '/';
+    bool below =
+        str_starts(whole, name)
+        && (path[name.len] == '/' || strcmp(path + name.len, LINK_SUFFIX) == 0);
     return str_eq(whole, name) || below || glob_match(name, whole);
 }
 
@@ -159,6 +161,15 @@ static char *fetch_one(struct look *look,
         : layout == LAYOUT_BY_TRIAL && json_object_get(file, "trial") != NULL
             ? mem_printf("%s/%lld/%s", base, (long long)json_int(file, "trial"), path)
             : mem_printf("%s/%s", base, path);
+    /* Another trial's download may have left a link where this one has a directory. */
+    const char *rest = strchr(path, '/');
+    bool is_kept = text_has_head(path, WORK_FILES_DIR, '/')
+                   || text_has_head(path, CHECKPOINT_FILES_DIR, '/');
+    while (layout != LAYOUT_PROJECT && is_kept
+           && (rest = strchr(rest + 1, '/')) != NULL) {
+        AUTO_FREE char *parent = mem_strndup(to, strlen(to) - strlen(rest));
+        link_remove_inner(dir, parent);
+    }
     return to != NULL && write_file(look, file, to, err) == ERR_OK ? mem_take(&to)
                                                                    : NULL;
 }
@@ -204,9 +215,12 @@ fetch(struct look *look, const json_t *files, const char *dir, enum layout layou
             vec_push(&links, mem_take(&written));
         }
     }
-    for (size_t i = 0; i < links.len;
-         i++) { /* last, so nothing is written through one */
-        link_restore(dir, links.ptr[i], strlen(LINK_SUFFIX));
+    /* Last, so that nothing is written through one. */
+    for (size_t i = 0; i < links.len; i++) {
+        struct err err = { 0 };
+        if (link_restore(dir, links.ptr[i], strlen(LINK_SUFFIX), &err) != ERR_OK) {
+            output_say("%s", err.msg);
+        }
     }
     vec_destroy_all(&links, mem_free);
     look_on_received(look, NULL, NULL);

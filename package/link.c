@@ -13,6 +13,7 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -106,19 +107,39 @@ bool link_stays(int root, const char *path)
     return stays;
 }
 
-void link_restore(const char *top, const char *path, size_t suffix_len)
+static bool is_inner_link(const char *top, const char *path)
+{
+    struct stat status;
+    if (lstat(path, &status) != 0 || !S_ISLNK(status.st_mode)) {
+        return false;
+    }
+    AUTO_FD int root = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return link_stays(root, path + strlen(top) + strspn(path + strlen(top), "/"));
+}
+
+void link_remove_inner(const char *top, const char *path)
+{
+    if (is_inner_link(top, path)) {
+        unlink(path);
+    }
+}
+
+enum err_code
+link_restore(const char *top, const char *path, size_t suffix_len, struct err *err)
 {
     AUTO_FREE char *link = mem_strndup(path, strlen(path) - suffix_len);
-    AUTO_STRBUF struct strbuf target = STRBUF_INIT(PATH_BYTES_MAX);
-    AUTO_FD int root = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const char *inner = link + strlen(top) + strspn(link + strlen(top), "/");
-    struct stat status;
-    if (lstat(link, &status) == 0 && S_ISLNK(status.st_mode)
-        && link_stays(root, inner)) {
-        unlink(link); /* of an earlier download */
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(PATH_BYTES_MAX);
+    if (fsx_read_file(path, &text, NULL) != ERR_OK || strbuf_cstr(&text)[0] == '/') {
+        return ERR_OK;
     }
-    if (fsx_read_file(path, &target, NULL) == ERR_OK
-        && symlink(strbuf_cstr(&target), link) == 0) {
-        unlink(fsx_exists(link) && link_stays(root, inner) ? path : link);
+    link_remove_inner(top, link); /* of an earlier download */
+    if (symlink(strbuf_cstr(&text), link) != 0) {
+        return err_set_errno(err, errno, "cannot link '%s' to '%s'", link, text.ptr);
     }
+    bool has_target = fsx_exists(link) && is_inner_link(top, link);
+    unlink(has_target ? path : link);
+    return has_target ? ERR_OK
+                      : err_set(err, ERR_NOTFOUND,
+                                "'%s' is a link to '%s', which was not fetched", link,
+                                text.ptr);
 }

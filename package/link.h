@@ -3,8 +3,7 @@
 #ifndef PACKAGE_LINK_H
 #define PACKAGE_LINK_H
 
-#include <stdbool.h>
-#include <stddef.h>
+#include "base/base.h"
 
 /* Follows the link at `path` within the open folder `root`, through further links, as
  * the kernel would. True when no step leaves the folder. What does not exist cannot
@@ -13,7 +12,13 @@ bool link_stays(int root, const char *path);
 
 /* Replaces a file that holds a link's target by that link, whose name lacks the last
  * `suffix_len` bytes. The file stays if the target is not in `top`, because a later
- * download could write through the link, or if something else has that name. */
-void link_restore(const char *top, const char *path, size_t suffix_len);
+ * download could write through the link, or if something else has that name. That is an
+ * error unless the target is absolute. */
+enum err_code link_restore(const char *top,
+                           const char *path,
+                           size_t suffix_len,
+                           struct err *err) MUST_USE;
+/* Removes `path` if it is a link that stays in `top`, with which it starts. */
+void link_remove_inner(const char *top, const char *path);
 
 #endif

@@ -81,7 +81,7 @@ static const char *fault_of(const struct planned_artifact *artifact)
 {
     const struct trial_file *file = artifact->file;
     if (artifact->group == GROUP_NAMED && file->leaves_root) {
-        return "is a symlink that points outside its directory: not followed";
+        return "is a symlink that points outside its directory, or to nothing";
     }
     return file->content == NULL && file->link == NULL
                ? "is not a regular file"

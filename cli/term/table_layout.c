@@ -34,7 +34,9 @@ static size_t full_width(const struct table *table, const struct table_field *fi
                    is_long(field) ? field->width
                                   : min_u64(field->width, NARROW_CELL_MAX));
     }
-    return min_u64(max(title, field->width), TABLE_CELL_WIDTH_MAX);
+    return min_u64(max(title, field->width), field->column->kind == OUTPUT_PATH
+                                                 ? SIZE_MAX
+                                                 : TABLE_CELL_WIDTH_MAX);
 }
 
 bool table_folds(const struct table *table, const struct table_field *field)

@@ -43,6 +43,7 @@ enum output_kind {
     OUTPUT_SPAN, /* ms, as 4m05s */
     OUTPUT_SIZE, /* bytes, as 1.5GiB */
     OUTPUT_ID,   /* a run id: cut to 8 digits on a terminal */
+    OUTPUT_PATH, /* its column is as wide as it needs, since users copy it */
     OUTPUT_RARE  /* a count that is usually 0; a terminal omits a 0 */
 };
 
