@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "agent/files/trial_manifest.h"
+#include "base/glob.h"
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "core/spec/project_path.h"
@@ -29,21 +30,12 @@ struct saved_files {
     bool wrote; /* in the working directory */
     struct trial_observer observer;
     const struct sweep_spec *spec;
-    VEC(uint64_t) inputs; /* hashes of the input files */
-    char *merged;         /* text of the trial's `config` file; NULL: none */
+    struct map_u64 inputs; /* hashes of the input files */
+    char *merged;          /* text of the trial's `config` file; NULL: none */
     VEC(struct saved_file) saved;
     json_t *results; /* see result_files_add */
     struct outside_writes writes;
 };
-
-static bool is_settings_path(struct str path)
-{
-    size_t dot = path.len;
-    while (dot > 0 && path.ptr[dot - 1] != '.') {
-        dot--;
-    }
-    return dot > 0 && words_has("yaml yml json toml", str_sub(path, dot, path.len));
-}
 
 json_t *input_files(const struct sweep_spec *spec)
 {
@@ -55,8 +47,8 @@ json_t *input_files(const struct sweep_spec *spec)
         json_push(paths, json_utf8(spec->config->path));
     }
     while (command_usage_next_token(&rest, &token)) {
-        if (is_settings_path(token)) {
-            AUTO_FREE char *path = mem_strndup(token.ptr, token.len);
+        AUTO_FREE char *path = mem_strndup(token.ptr, token.len);
+        if (glob_match_any("*.yaml *.yml *.json *.toml", text_base_name(path))) {
             json_push(paths, json_utf8(path));
         }
     }
@@ -84,7 +76,7 @@ add_input(struct saved_files *files, const char *directory, const char *path)
     if (!input_file_read(directory, path, &bytes)) {
         return;
     }
-    vec_push(&files->inputs, str_hash64(strbuf_str(&bytes)));
+    map_u64_set(&files->inputs, str_hash64(strbuf_str(&bytes)), files);
     /* With {config}, the base file is found first, and then the merged one. */
     const struct config_spec *config = files->spec->config;
     if (config != NULL
@@ -92,17 +84,6 @@ add_input(struct saved_files *files, const char *directory, const char *path)
         mem_free(files->merged);
         files->merged = strbuf_take(&bytes);
     }
-}
-
-static bool is_input(const struct saved_files *files, struct str bytes)
-{
-    uint64_t hash = str_hash64(bytes);
-    for (size_t i = 0; i < files->inputs.len; i++) {
-        if (files->inputs.ptr[i] == hash) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* ---- the observer ---- */
@@ -118,7 +99,7 @@ static void collect_file(struct saved_files *files, const struct trial_file *fou
     struct saved_file file = { .bytes = STRBUF_INIT(FILE_BYTES_MAX) };
     if (files->saved.len < FILES_MAX && delivery_wants_file(found->name)
         && input_file_read("", found->path, &file.bytes)
-        && !is_input(files, strbuf_str(&file.bytes))) {
+        && !map_u64_has(&files->inputs, str_hash64(strbuf_str(&file.bytes)))) {
         file.path = mem_strdup(found->name);
         vec_push(&files->saved, file);
     } else {
@@ -200,7 +181,7 @@ void saved_files_destroy(struct saved_files *files)
         strbuf_fini(&files->saved.ptr[i].bytes);
     }
     vec_fini(&files->saved);
-    vec_fini(&files->inputs);
+    map_u64_fini(&files->inputs);
     mem_free(files->merged);
     json_decref(files->results);
     mem_free(files);
