@@ -121,10 +121,9 @@ struct trial {
     bool told;                   /* … and its program asked and was told so */
     bool is_bound;               /* to CPUs of its own: */
     struct cpu_set bound;
-    bool has_group;   /* a control group, which limits its memory */
-    bool abandoned;   /* goes when the copy, or the taking of its files, is over */
-    unsigned takings; /* of its files, see artifacts.c */
-    size_t files_taken;
+    bool has_group;        /* a control group, which limits its memory */
+    bool abandoned;        /* goes when the copy, or the taking of its files, is over */
+    unsigned takings;      /* of its files, see artifacts.c */
     struct timespec since; /* files of its working directory count from then on */
     bool watched;          /* see shared_files_begin */
     bool saw_loss;         /* parts of the work-dir were removed while it ran … */

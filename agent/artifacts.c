@@ -121,7 +121,6 @@ static void hand_over(struct taking *taking)
             remember(taking, &capture->files.ptr[i]);
         }
     }
-    trial->files_taken += len;
     if (len > 0) {
         struct agent_event event = { .kind = AGENT_EV_FILES, .serial = trial->serial };
         event.as.files =
@@ -242,11 +241,7 @@ static struct taking *taking_start(struct taking request)
     struct agent *agent = taking->trial->agent;
     capture_init(&taking->capture, depot_new_dir(agent->depot), ++agent->takings,
                  depot_room(agent->depot), &agent->hurry);
-    size_t logged = taking->trial->files_taken;
-    if (taking->left == NULL) {
-        taking->capture.files_max =
-            logged < LOGGED_FILES_MAX ? LOGGED_FILES_MAX - logged : 0;
-    } else if (taking->trial->sweep->stages_files) {
+    if (taking->left != NULL && taking->trial->sweep->stages_files) {
         choose_staging(taking);
     }
     taking->trial->takings++;

@@ -279,16 +279,6 @@ static void file_write(struct capture *c, const char *text, const char *path)
     file_add(c, &file, code == ERR_OK ? stage_or_hash(c, &file, &err) : code, &err);
 }
 
-/* Whether one more file may come; says so when not. */
-static bool has_place(struct capture *c, const char *path)
-{
-    if (c->files.len >= c->files_max) {
-        leave_out(c, path, "exceeds the limit on the number of files per attempt");
-        return false;
-    }
-    return true;
-}
-
 /* ---- a manifest ---- */
 
 static void take_artifact(struct capture *c, const struct planned_artifact *artifact)
@@ -325,7 +315,7 @@ struct kept_files capture_manifest(struct capture *capture,
         size_t before = capture->files.len;
         if (artifact->fault != NULL) {
             leave_out(capture, artifact->file->name, artifact->fault);
-        } else if (has_place(capture, artifact->name)) {
+        } else {
             take_artifact(capture, artifact);
         }
         bool is_lost = artifact->group != GROUP_NAMED && capture->files.len == before;
@@ -373,14 +363,14 @@ void capture_open(struct capture *capture, int fd, const char *as)
         take_directory(capture, fd, as);
     } else if (!S_ISREG(status.st_mode)) {
         leave_out(capture, as, "is not a regular file");
-    } else if (has_place(capture, as)) {
+    } else {
         file_copy(capture, fd, as);
     }
 }
 
 void capture_own(struct capture *capture, const char *path, const char *as)
 {
-    if (has_place(capture, as) && !file_move(capture, path, as)) {
+    if (!file_move(capture, path, as)) {
         leave_out_errno(capture, as, "cannot be stored");
     }
 }
@@ -419,13 +409,7 @@ void capture_init(struct capture *capture,
                   uint64_t room,
                   const atomic_bool *cancelled)
 {
-    *capture = (struct capture){
-        .dir = dir,
-        .id = id,
-        .room = room,
-        .files_max = SIZE_MAX,
-        .cancelled = cancelled,
-    };
+    *capture = (struct capture){ dir, id, room, .cancelled = cancelled };
     strbuf_init(&capture->said, SAID_BYTES_MAX);
 }
 

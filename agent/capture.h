@@ -31,7 +31,6 @@ struct capture {
     const char *dir;              /* for the bytes; borrowed */
     uint64_t id;                  /* names files there; no other capture has it */
     uint64_t room;                /* bytes that may come there */
-    size_t files_max;             /* … and files; capture_init sets no limit */
     const atomic_bool *cancelled; /* true: end soon */
     VEC(struct captured) files;
     struct strbuf said; /* lines for people: what was left out, and why */
@@ -75,8 +74,7 @@ void capture_open(struct capture *capture, int fd, const char *as);
 /* A file of the agent's own, which is moved, under the name `as`. */
 void capture_own(struct capture *capture, const char *path, const char *as);
 
-/* Moves a file of the agent's own, whose name, hash, size and time are in `file`. It
- * does not count against files_max. */
+/* Moves a file of the agent's own, whose name, hash, size and time are in `file`. */
 enum err_code capture_hashed(struct capture *capture,
                              const char *path,
                              const struct captured *file,

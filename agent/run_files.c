@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* run_files.c – see run_files.h. An attempt has few thousand files at most
- * (LOGGED_FILES_MAX), so that folders are looked through. */
+/* run_files.c – see run_files.h. Programs rarely list a directory, so that reads all
+ * names. */
 #include "agent/run_files.h"
 
 #include <stdlib.h>

@@ -226,8 +226,6 @@
 
 /* A file's path below its run's artifacts. */
 #define ARTIFACT_PATH_BYTES_MAX ((size_t)1000)
-/* Files that an attempt may log while it runs; more belong into an archive. */
-#define LOGGED_FILES_MAX 10000
 
 /* ---- agents ---- */
 

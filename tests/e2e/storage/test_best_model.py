@@ -101,11 +101,26 @@ def test_links_and_hidden_files(lab: Lab) -> None:
         assert (run / "best.pt").read_bytes() == content("1", "run/epoch1/model.pt", 2 * MIB)
 
 
-def test_more_files_than_can_be_logged(lab: Lab) -> None:
+def test_link_in_one_trial_and_directory_in_another(lab: Lab) -> None:
+    epoch = "epoch-" + "0" * 100
+    write_sweep(lab, {}, (1, 2), after=f"mkdir {epoch}; echo $1 >{epoch}/m.pt; echo loss=$1\n"
+                f"if [ $1 = 1 ]; then ln -s {epoch} best; else mv {epoch} best; fi")
+    lab.winnow(*RUN)
+    assert f"winnow-files/{epoch}/m.pt" in lab.winnow("artifacts", "s/0").out
+    alone = lab.winnow("artifacts", "s/0", "winnow-files/best", "--to", "out")
+    assert f"is a link to '{epoch}', which was not fetched" in alone.err, alone
+    for trial in "s/0", "s/1":
+        equal(lab.winnow("artifacts", trial, "--to", "out").err, "")
+    equal([lab.read(f"out/winnow-files/{name}/m.pt") for name in (epoch, "best")], ["1\n", "2\n"])
+    assert "cannot link" in lab.winnow("artifacts", "s/0", "--to", "out").err
+
+
+def test_many_files(lab: Lab) -> None:
     write_sweep(lab, {"model.pt": 100}, (1,),
-                after="mkdir p; cd p; seq 10100 | xargs touch; echo loss=$1")
+                after="mkdir p; cd p; seq 10100 | xargs touch; cd ..; winnow log artifact p\n"
+                      "echo loss=$1")
     result = lab.winnow(*RUN)
-    equal(len(lab.json("artifacts", "s/best")), 10101, result)
+    equal(len(lab.json("artifacts", "s/best")), 2 * 10100 + 1, result)
     equal(lab.winnow("artifacts", "s/best", "winnow-files/model.pt", "--to", "-").out[:10],
           "1 model.pt")
 

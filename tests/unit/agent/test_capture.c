@@ -197,11 +197,8 @@ static void test_takes_the_agents_own_file_as_it_is(void **state)
     capture_own(&scene.capture, path, "a/b");
     assert_int_equal(get(&scene, "a/b").size, 4);
     assert_false(fsx_exists(path));
-    scene.capture.files_max = 1;
-    tmpdir_write(&scene.dir, "body", "more");
     capture_own(&scene.capture, path, "c");
     assert_int_equal(scene.capture.left_out, 1);
-    assert_true(fsx_exists(path));
     scene_fini(&scene);
 }
 
