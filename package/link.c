@@ -138,8 +138,9 @@ link_restore(const char *top, const char *path, size_t suffix_len, struct err *e
     }
     bool has_target = fsx_exists(link) && is_inner_link(top, link);
     unlink(has_target ? path : link);
-    return has_target ? ERR_OK
-                      : err_set(err, ERR_NOTFOUND,
-                                "'%s' is a link to '%s', which was not fetched", link,
-                                text.ptr);
+    return has_target
+               ? ERR_OK
+               : err_set(err, ERR_NOTFOUND,
+                         "'%s' is a link to '%s', which was not fetched into '%s'",
+                         link, text.ptr, top);
 }
