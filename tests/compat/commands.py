@@ -43,7 +43,7 @@ READS = [
     "models show line@champion -o json", "lineage line@champion -o json",
     "plan grid.yaml -o json", "plan front.yaml -o json", "plan fresh.yaml --from grid --seeds 1",
     "convert wandb.yaml", "!doctor", "version -o json", "backup ../exported/backup",
-    "ls --home ../exported/backup -o json",
+    "ls --home ../exported/backup -o json", "docs guides/artifacts", "schema",
     "!best nothing -o json", "!show grid/99 -o json", "!trials grid --filter 'x <'", "!ls --what",
 ]
 

@@ -12,11 +12,11 @@ PROSE = re.compile(r"cause|detail|error|message|note|notes|warnings|change")
 
 # Fields that differ between two executions of the same commands. Only their type is compared.
 VOLATILE = re.compile(r"(.*[_.])?(time|timestamp|ms|pid|seconds|duration|secret)"
-                      r"|memory_bytes|max_rss_bytes")
+                      r"|memory_bytes|max_rss_bytes|WINNOW_SWEEP_TIME")
 # Whether these exist depends on how long a trial happened to run.
 SAMPLED = re.compile(r"(metrics\.)?system/.*")
 # Of runs, of ask-tell's agents, and of the directories of working copies.
-RANDOM_ID = re.compile(r"\b[0-9a-f]{32}\b|(?<=^ask-tell-\d-)[0-9a-f]{12}$"
+RANDOM_ID = re.compile(r"\b[0-9a-f]{32}\b|(?<=^ask-tell-\d-)[0-9a-f]{1,12}$"
                        r"|(?<=/attempts/project\.)\w{6}(?=/)")
 
 
