@@ -108,9 +108,11 @@ void shared_files_read(const struct trial *trial,
                        const struct trial_manifest *manifest,
                        struct trial_writes *writes)
 {
-    if (!is_as_by_hand(trial) && writes->scanned.is_scan
-        && trial->prepared->shared_dir != NULL) {
-        AUTO_FREE char *dir = real_or_same(trial->prepared->shared_dir);
+    const struct prepared *prepared = trial->prepared;
+    const char *shared =
+        prepared->project.fd >= 0 ? prepared->left_out.directory : prepared->root;
+    if (!is_as_by_hand(trial) && writes->scanned.is_scan && shared != NULL) {
+        AUTO_FREE char *dir = real_or_same(shared);
         write_scan_run(writes, dir);
     }
     for (size_t i = 0; trial->watched && i < manifest->files.len

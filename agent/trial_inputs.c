@@ -45,7 +45,6 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     struct prepared *prepared = trial->prepared;
     bool packaged = prepared->project.fd >= 0;
     *dir_out = prepared->root;
-    prepared->shared_dir = packaged ? prepared->left_out.directory : prepared->root;
     if (!project_copies(project, packaged)) {
         return ERR_OK;
     }

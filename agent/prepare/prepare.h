@@ -125,7 +125,6 @@ struct prepared {
     char *directory; /* its `project.workdir` */
     struct cache_entry project; /* holds it, if it is in the cache */
     struct left_out left_out;   /* of the package */
-    const char *shared_dir; /* where all trials can write; borrowed; NULL: nowhere */
     struct work_copies *copies; /* of root; NULL: none was needed */
     struct environment *env;    /* NULL: the agent's own */
     struct prepared_inputs inputs;
