@@ -39,4 +39,4 @@ jobs:
       - run: scripts/bootstrap.sh build web test all system
       # GCC 12's ThreadSanitizer cannot start with the 32 bits of address randomisation that Ubuntu sets.
       - run: echo 28 >/proc/sys/vm/mmap_rnd_bits
-      - run: scripts/build.sh tsan && ctest --preset tsan -j "$(nproc)"
+      - run: scripts/build.sh tsan && ctest --preset tsan -j "$(nproc)" -LE 'no_sanitizers|system'
