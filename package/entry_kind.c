@@ -55,9 +55,8 @@ bool entry_is_database(const char *path)
 
 bool entry_is_cache(const char *dir)
 {
-    return name_kind_of(text_base_name(dir), true) == NAME_CACHE
-           || has(dir, "CACHEDIR.TAG") || entry_is_environment(dir)
-           || entry_is_home(dir);
+    return name_kind_of(text_base_name(dir), true) == NAME_CACHE || entry_is_home(dir)
+           || has(dir, "CACHEDIR.TAG") || entry_is_environment(dir);
 }
 
 struct tree_census tree_census(const char *dir, bool stops_at_source)
