@@ -12,3 +12,8 @@ endif()
 if(TARGET winnow AND CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   include(fast_start.cmake)
 endif()
+
+add_library(tsan_close OBJECT EXCLUDE_FROM_ALL tsan_close.c)
+if(TARGET winnow AND WINNOW_SANITIZE STREQUAL "thread")
+  target_sources(winnow PRIVATE $<TARGET_OBJECTS:tsan_close>)
+endif()
