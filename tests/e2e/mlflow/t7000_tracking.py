@@ -28,6 +28,23 @@ def experiments(client):
     assert "Missing value for required parameter 'name'" in said, said
 
 
+def deleting_a_tag_leaves_the_others(client):
+    tags = [{"key": "gone", "value": "1"}, {"key": "kept", "value": "2"}]
+    experiments = [client.post("experiments/create", name=name, tags=tags) for name in "ab"]
+    runs = [{"run_id": client.new_run(**experiments[0], tags=tags)} for _ in range(2)]
+
+    def names(ids):
+        owner = (client.get("runs/get", **ids)["run"]["data"] if "run_id" in ids
+                 else client.get("experiments/get", **ids)["experiment"])
+        return sorted(tag["key"] for tag in owner["tags"] if not tag["key"].startswith("mlflow."))
+
+    for route, owners in (("runs/delete-tag", runs),
+                          ("experiments/delete-experiment-tag", experiments)):
+        client.post(route, key="gone", **owners[0])
+        equal([names(ids) for ids in owners], [["kept"], ["gone", "kept"]])
+        client.refused("POST", route, "RESOURCE_DOES_NOT_EXIST", key="gone", **owners[0])
+
+
 def runs(client):
     run = client.new_run(experiment_id="1", run_name="first", start_time=1234,
                          tags=[{"key": "//any key", "value": "x" * 9000}])
@@ -130,6 +147,7 @@ def sweeps_are_runs(lab, client, coordinator):
         run = client.get("runs/get", run_id=trial["run_id"])["run"]
         tags = [t["value"] for t in run["data"]["tags"] if t["key"] == "mlflow.runName"]
         equal([run["info"]["run_name"], *tags], [name, name])
+    deleting_a_tag_leaves_the_others(client)
     assert coordinator.alive()
 
 

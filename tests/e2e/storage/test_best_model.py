@@ -239,6 +239,33 @@ def test_resumed_trial_overwrites_its_checkpoint(lab: Lab) -> None:
     check_stored(lab, MODEL, run="s/0")
 
 
+def test_shared_checkpoint_stays_if_a_file_cannot_be_stored(lab: Lab) -> None:
+    os.mkdir(lab.path("shared"))
+    write_sweep(lab, {"model.pt": 100}, (1, 2), CHECKPOINT,
+                "[ $1 = 2 ] || touch 'tab\tin the name'; echo loss=$1",
+                run={"checkpoint": {"path": lab.path("shared")}})
+    result = lab.winnow(*RUN)
+    assert "Such checkpoint directories stay" in result.err, result
+    wait_for("the other directory's removal",
+             lambda: [path.parent.name for path in files_below(lab.path("shared"))
+                      if path.name == "model.pt"] == ["0"])
+
+
+def test_moving_the_home_replaces_only_its_own_leftovers(lab: Lab) -> None:
+    write_sweep(lab, MODEL, (1,))
+    lab.winnow(*RUN)
+    lab.write("moved/artifacts/other", "text")
+    move = ("move-home", "--home", lab.home, lab.path("moved"))
+    wait_for("the coordinator's exit", lambda: "exists" in lab.winnow(*move, status=None).err)
+    equal(lab.read("moved/artifacts/other"), "text")
+    lab.write("moved/moving", "")  # as an interrupted move leaves it
+    lab.winnow(*move)
+    assert not os.path.exists(lab.path("moved/artifacts/other"))
+    lab.winnow("artifacts", "s/best", "--to", "out", "--home", "moved")
+    assert Path(lab.path("out/winnow-files/model.pt")).read_bytes() == \
+        content("1", "model.pt", 2 * MIB)
+
+
 def test_version_is_pinned_before_its_file_is_hashed(lab: Lab) -> None:
     lab.winnow("users", "add", "ann")  # with users, registration pins the files
     write_sweep(lab, MODEL, (1,), "mkdir out; cd out", model={"path": "out", "register": "m"})
