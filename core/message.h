@@ -158,7 +158,9 @@ struct msg_stop {
     struct attempt_key key;
     enum stop_reason reason;
     bool only_unstarted;
-    const char *cause; /* may be NULL */
+    bool discards_files; /* they are neither kept nor resumed, so a save may be cut
+                            short */
+    const char *cause;   /* may be NULL */
 };
 
 struct msg_ack {

@@ -128,9 +128,12 @@ struct rec_note {
  *   9  files may have `project.freeze`; samplers do not learn from a trial that ran out
  *      of GPU memory because of others (its record marks that); patience starts
  *      again when a trial overtakes one with failed seeds
+ *  10  files may have `run.checkpoint: auto`, `run.resume` and `run.save_signal`; the
+ *      reported steps decide whether an attempt continues a curve; a heading line
+ *      gives its epoch to the lines below it
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
-#define SWEEP_RULES 9u
+#define SWEEP_RULES 10u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {
@@ -258,7 +261,9 @@ struct rec_assigned {
 struct rec_started {
     int64_t time_ms; /* wall clock of the agent */
     uint32_t pid;
-    bool resumed; /* its checkpoint folder held something */
+    bool resumed; /* it was given files of an earlier attempt */
+    bool
+        is_in_home; /* `checkpoint: auto` keeps its files where other agents see them */
 };
 
 struct rec_stop_requested {
@@ -346,6 +351,7 @@ struct rec_trial_state {
     enum trial_state state; /* of a failed or cancelled trial queued: again; running:
                                its first run stands, others are queued again */
     bool by_user;           /* steered, not decided by the engine */
+    bool from_scratch;      /* a retry that does not use the trial's checkpoint */
     /* All runs of a finished trial are over: what they came to (core/repeat.h). */
     struct run_summary runs;          /* len 0: it is no such record */
     double first;                     /* value of its first run */

@@ -270,6 +270,7 @@ static void started(struct codec *c, struct rec_started *r)
     COLUMN(NUMBER, r->time_ms);
     COLUMN(NUMBER2, r->pid);
     FLAG(RESUMED, r->resumed);
+    FLAG(CHECKPOINT, r->is_in_home);
 }
 
 static void stop_requested(struct codec *c, struct rec_stop_requested *r)

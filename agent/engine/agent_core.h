@@ -210,7 +210,7 @@ struct agent_ev_preparation {
 
 struct agent_ev_started {
     uint32_t pid;
-    bool resumed; /* its checkpoint folder held something */
+    bool resumed, is_in_home; /* as in rec_started */
 };
 
 struct agent_ev_exec_failed {

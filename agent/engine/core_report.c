@@ -235,7 +235,8 @@ void report_started(struct agent_core *core,
     attempt->batch.said.has_started = true;
     attempt->batch.said.started = (struct rec_started){ .time_ms = core->wall.ms,
                                                         .pid = ev->pid,
-                                                        .resumed = ev->resumed };
+                                                        .resumed = ev->resumed,
+                                                        .is_in_home = ev->is_in_home };
     attempt->batch.bytes += BYTES_STARTED;
     report_consider(core, attempt);
 }

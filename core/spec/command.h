@@ -67,7 +67,8 @@ bool command_eq(const struct command_template *a, const struct command_template 
     X(ARTIFACTS, "artifacts")                                                          \
     X(CHECKPOINT_DIR, "checkpoint_dir")                                                \
     X(CONFIG, "config")                                                                \
-    X(ARGS_JSON_FILE, "args_json_file")
+    X(ARGS_JSON_FILE, "args_json_file")                                                \
+    X(LATEST_CHECKPOINT, "latest_checkpoint")
 #define PLACEHOLDER_ENUM(suffix, name) PLACEHOLDER_##suffix,
 enum placeholder {
     PLACEHOLDER_NONE,
@@ -97,6 +98,7 @@ struct command_setting {
     const char *run_id;
     const char *artifacts;
     const char *checkpoint_dir;
+    const char *latest_checkpoint; /* NULL: it is empty, and drops its optional group */
     const char *config;
     const char *args_json_file;
     const char *const *inputs; /* the path of each input, in the order of the file */

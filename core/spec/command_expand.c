@@ -21,6 +21,9 @@
 static bool is_nothing(const struct command_place *place, const struct piece *piece)
 {
     size_t i = (size_t)piece->param;
+    if (piece->placeholder == PLACEHOLDER_LATEST_CHECKPOINT) {
+        return place->setting.latest_checkpoint == NULL;
+    }
     return piece->param >= 0
            && (isnan(place->x[i])
                || space_value(place->space, i, place->x[i]).kind == VALUE_NULL);
@@ -103,6 +106,8 @@ static bool print_placeholder(enum placeholder placeholder,
         return print_known(setting->config, out);
     case PLACEHOLDER_ARGS_JSON_FILE:
         return print_known(setting->args_json_file, out);
+    case PLACEHOLDER_LATEST_CHECKPOINT:
+        return print_known(text_or(setting->latest_checkpoint, ""), out);
     case PLACEHOLDER_NONE:
     case PLACEHOLDER_NR:
         break;

@@ -49,7 +49,7 @@ static bool read_words(struct command_source *source)
     }
     if (item.node->kind == YAML_MAP) {
         return spec_fail(
-            item, "'command' must be a string or a list of arguments, not a map");
+            item, "'%s' must be a string or a list of arguments, not a map", item.name);
     }
     return spec_text(item, &text)
            && (split_command(str_from(text), &source->words, &at, &problem) == ERR_OK
@@ -69,7 +69,9 @@ static bool group_has_param(const struct command_template *command, size_t opene
     for (size_t i = opened; i < command->words.len; i++) {
         const struct word *word = &command->words.ptr[i];
         for (size_t k = 0; k < word->len; k++) {
-            if (command->pieces.ptr[word->first + k].param >= 0) {
+            const struct piece *piece = &command->pieces.ptr[word->first + k];
+            if (piece->param >= 0
+                || piece->placeholder == PLACEHOLDER_LATEST_CHECKPOINT) {
                 return true;
             }
         }
@@ -126,7 +128,7 @@ static bool build(const struct command_source *source,
                                          .inputs = source->item.r->inputs };
     struct group_state group = { .current = -1 };
     if (source->words.list.len == 0) {
-        return spec_fail(source->item, "'command' is empty");
+        return spec_fail(source->item, "'%s' is empty", source->item.name);
     }
     for (size_t i = 0; i < source->words.list.len; i++) {
         if (!take_word(source, &names, i, command, &group)) {

@@ -105,7 +105,9 @@ void spec_read_keep_files(struct spec_item item, struct sweep_spec *spec)
         spec_map_end(&map);
     }
     keep->best = is_on && keep->bytes > 0 ? keep->best : 0;
-    spec->project.keeps_files = keep->given && keep->best > 0;
+    /* In one directory, trials would resume from each other's checkpoints. */
+    spec->project.keeps_files =
+        (keep->given && keep->best > 0) || spec->run.checkpoint == CHECKPOINT_AUTO;
 }
 
 static void print_keep_files(const struct keep_files *keep, struct strbuf *out)

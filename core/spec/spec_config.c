@@ -439,7 +439,8 @@ print_variable(const struct sweep_spec *spec, struct str name, struct strbuf *ou
     if (space_find(spec->space, text) >= 0) {
         strbuf_adds(out, "$WINNOW_PARAM_");
     } else if (placeholder == PLACEHOLDER_NONE || placeholder == PLACEHOLDER_CONFIG
-               || placeholder == PLACEHOLDER_ARGS_JSON_FILE) {
+               || placeholder == PLACEHOLDER_ARGS_JSON_FILE
+               || placeholder == PLACEHOLDER_LATEST_CHECKPOINT) {
         return false;
     } else if (placeholder == PLACEHOLDER_CHECKPOINT_DIR
                && spec->run.checkpoint == CHECKPOINT_NONE) {

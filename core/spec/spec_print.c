@@ -77,12 +77,19 @@ void spec_print_program(const struct sweep_spec *spec, struct strbuf *out)
     if (spec->command == NULL || spec->command_from_entry) {
         return;
     }
-    strbuf_adds(out, "command: [");
-    for (size_t i = 0; i < command_words_len(spec->command); i++) {
+    strbuf_adds(out, "command: ");
+    spec_print_words(spec->command, out);
+    strbuf_addc(out, '\n');
+}
+
+void spec_print_words(const struct command_template *command, struct strbuf *out)
+{
+    strbuf_addc(out, '[');
+    for (size_t i = 0; i < command_words_len(command); i++) {
         strbuf_adds(out, i > 0 ? ", " : "");
-        spec_print_text(command_word(spec->command, i), out);
+        spec_print_text(command_word(command, i), out);
     }
-    strbuf_adds(out, "]\n");
+    strbuf_addc(out, ']');
 }
 
 /* ---- space ---- */

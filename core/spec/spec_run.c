@@ -208,58 +208,6 @@ void spec_print_backoff(const struct sweep_spec *spec, struct strbuf *out)
     strbuf_add(out, text, num_format_duration_ms(spec->run.retry.backoff_ms, text));
 }
 
-static void read_checkpoint_path(struct spec_item item, struct run_options *run)
-{
-    const char *path = NULL;
-    if (!spec_text(item, &path)) {
-        return;
-    }
-    if (path[0] == '\0' || item.node->text_len > PATH_BYTES_MAX) {
-        spec_fail(item, "'run.checkpoint.path' must have 1 to %d bytes",
-                  PATH_BYTES_MAX);
-        return;
-    }
-    if (spec_path_climbs(path)) { /* a relative one stays where the file is */
-        spec_fail(item, "'run.checkpoint.path' must be absolute or inside the sweep "
-                        "file's directory, without '..'");
-        return;
-    }
-    run->checkpoint = CHECKPOINT_PATH;
-    run->checkpoint_path = mem_strdup(path);
-}
-
-void spec_read_checkpoint(struct spec_item item, struct sweep_spec *spec)
-{
-    struct run_options *run = &spec->run;
-    char found[SPEC_DESCRIBE_SIZE];
-    if (item.node == NULL) {
-        return;
-    }
-    if (spec_is(item, "local")) {
-        run->checkpoint = CHECKPOINT_LOCAL;
-        return;
-    }
-    if (item.node->kind != YAML_MAP || item.node->len == 0) {
-        spec_fail(item, "'run.checkpoint' must be none, local or {path: DIR}, not %s",
-                  spec_describe(item.node, found));
-        return;
-    }
-    struct spec_map map = spec_map(item);
-    read_checkpoint_path(spec_key(&map, "path"), run);
-    spec_map_end(&map);
-}
-
-void spec_print_checkpoint(const struct sweep_spec *spec, struct strbuf *out)
-{
-    if (spec->run.checkpoint == CHECKPOINT_LOCAL) {
-        strbuf_adds(out, "local");
-    } else if (spec->run.checkpoint == CHECKPOINT_PATH) {
-        strbuf_adds(out, "{path: ");
-        spec_print_text(spec->run.checkpoint_path, out);
-        strbuf_addc(out, '}');
-    }
-}
-
 void spec_read_preload(struct spec_item item, struct sweep_spec *spec)
 {
     spec_bool(item, &spec->run.preload);

@@ -39,6 +39,7 @@ void spec_print_project(const struct sweep_spec *spec, struct strbuf *out);
 
 /* spec_print.c: a string as YAML, quoted where it must be. */
 void spec_print_text(const char *text, struct strbuf *out);
+void spec_print_words(const struct command_template *command, struct strbuf *out);
 void spec_print_number(double number, struct strbuf *out);
 spec_print_fn spec_print_version, spec_print_name, spec_print_program,
     spec_print_spelling_rule, spec_print_search, spec_print_metrics, spec_print_tags;
@@ -61,12 +62,17 @@ void spec_print_constraints(const struct sweep_spec *spec, struct strbuf *out);
 /* spec_run.c */
 spec_read_fn spec_read_count, spec_read_target, spec_read_gain, spec_read_failure_share,
     spec_read_parallel, spec_read_weight, spec_read_priority, spec_read_cpus,
-    spec_read_gpus, spec_read_backoff, spec_read_checkpoint, spec_read_preload,
-    spec_check_budget;
+    spec_read_gpus, spec_read_backoff, spec_read_preload, spec_check_budget;
 spec_print_fn spec_print_count, spec_print_target, spec_print_gain,
     spec_print_failure_share, spec_print_parallel, spec_print_weight,
     spec_print_priority, spec_print_cpus, spec_print_gpus, spec_print_backoff,
-    spec_print_checkpoint, spec_print_preload;
+    spec_print_preload;
+
+/* spec_checkpoint.c */
+spec_read_fn spec_read_checkpoint, spec_read_resume, spec_read_resume_from,
+    spec_read_save_signal;
+spec_print_fn spec_print_checkpoint, spec_print_resume, spec_print_resume_from,
+    spec_print_save_signal;
 
 /* spec_stop.c */
 void spec_read_stop(struct spec_item item,

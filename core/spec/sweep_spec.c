@@ -414,6 +414,8 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     mem_free(spec->more);
     mem_free(spec->constraints);
     mem_free(spec->run.checkpoint_path);
+    command_destroy(spec->run.resume);
+    mem_free(spec->run.resume_from);
     mem_free(spec->name);
     mem_free(spec->experiment);
     mem_free(spec->text);

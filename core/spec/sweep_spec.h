@@ -91,6 +91,7 @@ enum checkpoint_kind {
     CHECKPOINT_NONE,
     CHECKPOINT_LOCAL, /* one per trial at the agent */
     CHECKPOINT_PATH,  /* one per trial in a folder that all agents see */
+    CHECKPOINT_AUTO,  /* in the home if the agent sees it, or else at the agent */
     CHECKPOINT_NR
 };
 
@@ -107,7 +108,10 @@ struct run_options {
     enum checkpoint_kind checkpoint;
     char *checkpoint_path; /* as in the file, absolute or relative to its folder; NULL
                               unless CHECKPOINT_PATH */
-    bool preload; /* fork Python trials from a process that has their libraries */
+    struct command_template *resume; /* appended when resuming; NULL: nothing */
+    char *resume_from; /* a pattern for {latest_checkpoint}; NULL: any saved model */
+    int save_signal;   /* makes the program save before it is interrupted; 0: none */
+    bool preload;      /* fork Python trials from a process that has their libraries */
 };
 
 enum metric_source_kind {
@@ -216,7 +220,7 @@ struct project {
     bool package; /* agents get the project from the coordinator; else they must see its
                      folder themselves */
     enum project_copying copying;
-    bool keeps_files;      /* the file asks for `keep_files`, which works on copies */
+    bool keeps_files;      /* `keep_files` or `checkpoint: auto`, which need copies */
     bool needs_copy;       /* each attempt replaces the `config` file in its copy */
     struct env_source env; /* as in the file; see sweep_spec_env */
     struct env_options env_options;

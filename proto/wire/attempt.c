@@ -95,6 +95,7 @@ enum err_code wire_pack_stop(const struct msg_stop *stop,
     body.key = wire_key_write(&key, stop->key);
     WIRE_PUT(&body, reason, (uint32_t)stop->reason);
     WIRE_FLAG(&body, only_unstarted, stop->only_unstarted);
+    WIRE_FLAG(&body, discards_files, stop->discards_files);
     body.cause = unconst(stop->cause);
     return codec_pack(&env, data_out, len_out, err);
 }
@@ -107,6 +108,7 @@ wire_read_stop(const Winnow__Stop *from, struct msg_stop *out, struct err *err)
     }
     *out = (struct msg_stop){ .reason = (enum stop_reason)from->reason,
                               .only_unstarted = from->only_unstarted != 0,
+                              .discards_files = from->discards_files != 0,
                               .cause = from->cause };
     return wire_key_read(from->key, &out->key, err);
 }

@@ -15,7 +15,8 @@
 #define STARTED_FIELDS(X)                                                              \
     X(ALWAYS, time_ms)                                                                 \
     X(ALWAYS, pid)                                                                     \
-    X(ALWAYS, resumed)
+    X(ALWAYS, resumed)                                                                 \
+    X(IF_SET, is_in_home)
 
 static void started_write(Winnow__Started *to, const struct rec_started *from)
 {
