@@ -12,7 +12,6 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -37,12 +36,7 @@
 
 static void say(struct capture *c, const char *path, const char *what)
 {
-    strbuf_adds(&c->said, "artifact '");
-    for (const char *p = path; *p != '\0'; p++) {
-        bool shown = (unsigned char)*p >= 0x20 && *p != 0x7f;
-        strbuf_add(&c->said, shown ? p : "?", 1);
-    }
-    strbuf_addf(&c->said, "' %s\n", what);
+    strbuf_addf(&c->said, "artifact '%s' %s\n", show_path(path).text, what);
 }
 
 static void leave_out(struct capture *c, const char *path, const char *why)
@@ -72,11 +66,6 @@ static void leave_out_errno(struct capture *c, const char *path, const char *why
 /* ---- bytes ------------------------------------------------------------------------
  */
 
-static bool is_cancelled(const struct capture *c)
-{
-    return c->cancelled != NULL && atomic_load(c->cancelled);
-}
-
 static bool is_for_staging(const struct capture *c, const struct stat *status)
 {
     return c->staging.len > 0 && status->st_size >= STAGED_BYTES_MIN;
@@ -93,7 +82,7 @@ static enum err_code read_into(
             return n == 0 ? ERR_OK : err_set_errno(err, errno, "cannot be read");
         }
         done += (uint64_t)n;
-        if (is_cancelled(c)) {
+        if (c->cancelled != NULL && atomic_load(c->cancelled)) {
             return err_set(err, ERR_CLOSED, "was not stored: the agent is exiting");
         }
         if (sum != NULL) {
@@ -285,8 +274,8 @@ static void take_artifact(struct capture *c, const struct planned_artifact *arti
 {
     const struct trial_file *file = artifact->file;
     const char *name = artifact->name;
-    if (file->content == NULL) {
-        file_write(c, file->link, name);
+    if (artifact->link != NULL) {
+        file_write(c, artifact->link, name);
         return;
     }
     /* Every trial keeps these, and a hash saves the upload of equal ones. */

@@ -202,8 +202,7 @@ ssize_t depot_read(const struct depot *depot,
                    void *bytes,
                    size_t n)
 {
-    AUTO_FREE char *path = blob_path(depot->dir, hash);
-    AUTO_FD int fd = open(path, O_RDONLY | O_CLOEXEC);
+    AUTO_FD int fd = depot_file(depot, hash);
     return fd < 0 ? -1 : read_some_at(fd, bytes, n, offset);
 }
 

@@ -162,13 +162,10 @@ static char *fetch_one(struct look *look,
             ? mem_printf("%s/%lld/%s", base, (long long)json_int(file, "trial"), path)
             : mem_printf("%s/%s", base, path);
     /* Another trial's download may have left a link where this one has a directory. */
-    const char *rest = strchr(path, '/');
-    bool is_kept = text_has_head(path, WORK_FILES_DIR, '/')
-                   || text_has_head(path, CHECKPOINT_FILES_DIR, '/');
-    while (layout != LAYOUT_PROJECT && is_kept
-           && (rest = strchr(rest + 1, '/')) != NULL) {
+    const char *rest = path;
+    while (layout != LAYOUT_PROJECT && (rest = strchr(rest + 1, '/')) != NULL) {
         AUTO_FREE char *parent = mem_strndup(to, strlen(to) - strlen(rest));
-        link_remove_inner(dir, parent);
+        link_remove_restored(parent);
     }
     return to != NULL && write_file(look, file, to, err) == ERR_OK ? mem_take(&to)
                                                                    : NULL;

@@ -23,6 +23,8 @@
 #define LINKS_MAX 40
 /* Names looked at for one link; a target made to waste time has thousands. */
 #define STEPS_MAX 1000
+/* 2000-01-01 tells the links of a download from the user's own. */
+#define RESTORED_DATE 946684800
 
 struct walk {
     int root;
@@ -107,19 +109,11 @@ bool link_stays(int root, const char *path)
     return stays;
 }
 
-static bool is_inner_link(const char *top, const char *path)
+void link_remove_restored(const char *path)
 {
     struct stat status;
-    if (lstat(path, &status) != 0 || !S_ISLNK(status.st_mode)) {
-        return false;
-    }
-    AUTO_FD int root = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    return link_stays(root, path + strlen(top) + strspn(path + strlen(top), "/"));
-}
-
-void link_remove_inner(const char *top, const char *path)
-{
-    if (is_inner_link(top, path)) {
+    if (lstat(path, &status) == 0 && S_ISLNK(status.st_mode)
+        && status.st_mtim.tv_sec == RESTORED_DATE) {
         unlink(path);
     }
 }
@@ -132,11 +126,14 @@ link_restore(const char *top, const char *path, size_t suffix_len, struct err *e
     if (fsx_read_file(path, &text, NULL) != ERR_OK || strbuf_cstr(&text)[0] == '/') {
         return ERR_OK;
     }
-    link_remove_inner(top, link); /* of an earlier download */
+    link_remove_restored(link);
     if (symlink(strbuf_cstr(&text), link) != 0) {
         return err_set_errno(err, errno, "cannot link '%s' to '%s'", link, text.ptr);
     }
-    bool has_target = fsx_exists(link) && is_inner_link(top, link);
+    const struct timespec times[] = { { 0, UTIME_OMIT }, { RESTORED_DATE, 0 } };
+    IGNORE_ERR(utimensat(AT_FDCWD, link, times, AT_SYMLINK_NOFOLLOW), "then it stays");
+    AUTO_FD int root = open(top, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    bool has_target = fsx_exists(link) && link_stays(root, link + strlen(top));
     unlink(has_target ? path : link);
     return has_target
                ? ERR_OK

@@ -18,7 +18,7 @@ enum err_code link_restore(const char *top,
                            const char *path,
                            size_t suffix_len,
                            struct err *err) MUST_USE;
-/* Removes `path` if it is a link that stays in `top`, with which it starts. */
-void link_remove_inner(const char *top, const char *path);
+/* Removes `path` if link_restore has made it. */
+void link_remove_restored(const char *path);
 
 #endif

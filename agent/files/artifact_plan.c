@@ -9,6 +9,7 @@
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
+#include "package/rules/entry_names.h"
 
 #define PARENT_NAME "__parent__/" /* an artifact's name cannot have ".." */
 
@@ -55,24 +56,17 @@ static enum artifact_group group_of(const struct trial_manifest *manifest,
                : GROUP_NR;
 }
 
-static char *name_of(const struct trial_manifest *manifest,
-                     const struct trial_file *file,
-                     enum artifact_group group)
+static char *name_in(enum artifact_group group, const char *rest, bool is_link)
 {
-    static const char *const dirs[GROUP_NR] = { [GROUP_NAMED] = "",
-                                                [GROUP_CHECKPOINT] =
-                                                    CHECKPOINT_FILES_DIR "/",
-                                                [GROUP_PROJECT] = WORK_FILES_DIR "/" };
+    static const char *const dirs[GROUP_NR] = { "", CHECKPOINT_FILES_DIR "/",
+                                                WORK_FILES_DIR "/" };
     AUTO_STRBUF struct strbuf name = STRBUF_INIT(SIZE_MAX / 2);
-    const char *rest = group == GROUP_NAMED && file->place == PLACE_PROJECT
-                           ? project_path_from_workdir(manifest->workdir, file->name)
-                           : file->name;
     strbuf_adds(&name, dirs[group]);
     for (; group == GROUP_PROJECT && text_has_head(rest, "..", '/');
          rest += strlen("../")) {
         strbuf_adds(&name, PARENT_NAME);
     }
-    strbuf_addf(&name, "%s%s", rest, file->link != NULL ? LINK_SUFFIX : "");
+    strbuf_addf(&name, "%s%s", rest, is_link ? LINK_SUFFIX : "");
     return strbuf_take(&name);
 }
 
@@ -113,22 +107,48 @@ static int in_order_of_work(const void *a, const void *b)
     return strcmp(x->name, y->name);
 }
 
+/* A link such as `best -> epoch1` must still lead to a model that a pattern has named.
+ */
+static bool has_directory_links(const struct trial_manifest *manifest)
+{
+    bool found = false;
+    for (size_t i = 0; i < manifest->files.len && !found; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        found = file->link != NULL && !file->leaves_root
+                && path_kind_of(file->name) < NAME_SHARED;
+    }
+    return found;
+}
+
 artifact_plan artifact_plan_make(const struct trial_manifest *manifest,
                                  const struct sweep_spec *keeping)
 {
     artifact_plan plan = { 0 };
     struct map_str names = { 0 }; /* the first file with a name gets it */
+    bool leaves_links = keeping != NULL && has_directory_links(manifest);
     for (size_t i = 0; i < manifest->files.len; i++) {
         const struct trial_file *file = manifest->files.ptr[i];
         enum artifact_group group = group_of(manifest, keeping, file);
+        bool is_matched = group == GROUP_NAMED && file->place == PLACE_PROJECT;
+        const char *path = project_path_from_workdir(
+            is_matched ? manifest->workdir : NULL, file->name);
         AUTO_FREE char *name =
-            group != GROUP_NR ? name_of(manifest, file, group) : NULL;
-        if (name != NULL && !map_str_has(&names, str_from(name))) {
-            map_str_set(&names, str_from(name), NULL);
-            struct planned_artifact artifact = { file, group, method_of(file),
-                                                 .name = mem_take(&name) };
-            artifact.fault = fault_of(&artifact);
-            vec_push(&plan, artifact);
+            group != GROUP_NR ? name_in(group, path, file->link != NULL) : NULL;
+        if (name == NULL || map_str_has(&names, str_from(name))) {
+            continue;
+        }
+        map_str_set(&names, str_from(name), NULL);
+        struct planned_artifact artifact = { file, group, method_of(file),
+                                             mem_take(&name),
+                                             .link = mem_strdup(file->link) };
+        artifact.fault = fault_of(&artifact);
+        vec_push(&plan, artifact);
+        if (is_matched && leaves_links && artifact.fault == NULL) {
+            char *at = name_in(GROUP_PROJECT, file->name, true);
+            AUTO_FREE char *dir = mem_strndup(at, (size_t)(text_base_name(at) - at));
+            struct planned_artifact link = { file, GROUP_PROJECT, METHOD_COPY, at,
+                                             .link = project_path_relative(dir, path) };
+            vec_push(&plan, link);
         }
     }
     map_str_fini(&names);
@@ -140,5 +160,8 @@ artifact_plan artifact_plan_make(const struct trial_manifest *manifest,
 
 void artifact_plan_fini(artifact_plan *plan)
 {
+    for (size_t i = 0; i < plan->len; i++) {
+        mem_free(plan->ptr[i].link);
+    }
     vec_free_members(plan, name);
 }

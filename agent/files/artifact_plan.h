@@ -2,7 +2,7 @@
 /* artifact_plan.h – decides which files of a manifest become artifacts, under which
  * names, and how their content gets to the agent's depot. Pure.
  *
- * Every file or link that the rules cover is in the plan exactly once, whatever its
+ * Every file or link that the rules cover is stored exactly once, whatever its
  * name, size or age. A file is moved only if nothing else can reach it, and after all
  * links to it have been read. */
 #ifndef AGENT_FILES_ARTIFACT_PLAN_H
@@ -20,7 +20,7 @@ enum artifact_group {
 
 /* In the order in which they are carried out. */
 enum artifact_method {
-    METHOD_COPY, /* for a link without content, of its target's path */
+    METHOD_COPY,
     METHOD_HARD_LINK,
     METHOD_MOVE
 };
@@ -29,7 +29,8 @@ struct planned_artifact {
     const struct trial_file *file;
     enum artifact_group group;
     enum artifact_method method;
-    char *name;        /* among the artifacts; owned */
+    char *name; /* among the artifacts; owned */
+    char *link; /* the target that is stored instead of content, or NULL; owned */
     const char *fault; /* why it cannot be one; NULL: it can */
 };
 

@@ -115,6 +115,25 @@ def test_link_in_one_trial_and_directory_in_another(lab: Lab) -> None:
     assert "cannot link" in lab.winnow("artifacts", "s/0", "--to", "out").err
 
 
+def test_link_to_a_model_that_a_pattern_names(lab: Lab) -> None:
+    write_sweep(lab, {"epoch1/model.pt": 2 * MIB}, before="mkdir epoch1", artifacts=["**/*.pt"],
+                after="ln -s epoch1 best; echo loss=$1")
+    lab.winnow(*RUN)
+    equal(lab.winnow("artifacts", "s/best", "--to", "out").err, "")
+    for path in "out/epoch1/model.pt", "out/winnow-files/best/model.pt":
+        assert Path(lab.path(path)).read_bytes() == content("1", "epoch1/model.pt", 2 * MIB)
+
+
+def test_download_keeps_the_users_link(lab: Lab) -> None:
+    write_sweep(lab, {}, (1,), after="mkdir models; echo $1 >models/m.pt; echo loss=$1")
+    lab.winnow(*RUN)
+    lab.write("out/winnow-files/large/other", "")
+    os.symlink("large", lab.path("out/winnow-files/models"))
+    lab.winnow("artifacts", "s/best", "--to", "out")
+    equal(os.readlink(lab.path("out/winnow-files/models")), "large")
+    equal(lab.read("out/winnow-files/large/m.pt"), "1\n")
+
+
 def test_many_files(lab: Lab) -> None:
     write_sweep(lab, {"model.pt": 100}, (1,),
                 after="mkdir p; cd p; seq 10100 | xargs touch; cd ..; winnow log artifact p\n"
