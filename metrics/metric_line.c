@@ -296,6 +296,7 @@ struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
     struct metric_names *names = metric_names_create();
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
     names->legacy = spec->rules < 4;
+    names->follows_steps = spec->rules >= 10;
     names->ignores_global_step = spec->rules < 5;
     names->files_first = spec->rules >= 8 && reads_files(spec);
     names->splits_epochs = sweep_spec_splits_epochs(spec);

@@ -15,9 +15,19 @@ void metric_names_share(struct metric_names *names, struct series_history *histo
     names->history = history;
 }
 
+static bool has_first_steps(const struct name_entry *entry)
+{
+    return entry->first.len == 2 && !entry->counted;
+}
+
 bool metric_names_take_change(struct metric_names *names)
 {
     bool changed = names->state_changed;
+    for (size_t w = 0; names->follows_steps && w < names->wanted.len; w++) {
+        struct wanted_name *wanted = &names->wanted.ptr[w];
+        changed |= wanted->has_first_steps != has_first_steps(wanted->entry);
+        wanted->has_first_steps = has_first_steps(wanted->entry);
+    }
     names->state_changed = false;
     return changed;
 }
@@ -53,6 +63,19 @@ save_choice(const struct wanted_name *wanted, enum series_origin origin, json_t 
     }
 }
 
+/* Steps that restart within an attempt, as in each fold, show nothing. */
+static void save_first_steps(const struct metric_names *names,
+                             const struct wanted_name *wanted,
+                             json_t *state)
+{
+    const struct name_entry *entry = wanted->entry;
+    const struct first_steps *first = names->resumed ? &wanted->began : &entry->first;
+    if (names->follows_steps && first->len == 2 && !entry->counted) {
+        put_member(state, "first", entry->text, json_integer(first->steps[0]));
+        put_member(state, "second", entry->text, json_integer(first->steps[1]));
+    }
+}
+
 static void save_counts(const struct metric_names *names, json_t *state)
 {
     size_t pos = 0;
@@ -85,6 +108,7 @@ char *metric_names_save(const struct metric_names *names, bool ended)
     for (size_t w = 0; w < names->wanted.len; w++) {
         save_choice(&names->wanted.ptr[w], ORIGIN_OUTPUT, state);
         save_choice(&names->wanted.ptr[w], ORIGIN_FILES, state);
+        save_first_steps(names, &names->wanted.ptr[w], state);
     }
     /* Continuing an outdated count would hide that reports were lost. */
     if (ended && !names->counts_lost) {
@@ -129,6 +153,7 @@ void metric_names_resume(struct metric_names *names, struct str state)
     }
     const json_t *steps = json_object_get(saved, "steps");
     names->state_changed = true; /* the saved counts are about to be outdated */
+    names->resumed = true;
     names->counts_lost = !json_is_true(json_object_get(saved, "ended"));
     names->fractions =
         (unsigned)natural(saved, "fractions", 2 * FRACTIONAL_PATTERN - 1);
@@ -142,6 +167,11 @@ void metric_names_resume(struct metric_names *names, struct str state)
                               .length = natural(steps, "length", INT64_MAX) };
     for (size_t w = 0; w < names->wanted.len; w++) {
         struct wanted_name *wanted = &names->wanted.ptr[w];
+        int64_t first = json_int(json_object_get(saved, "first"), wanted->entry->text);
+        int64_t second =
+            json_int(json_object_get(saved, "second"), wanted->entry->text);
+        wanted->began =
+            (struct first_steps){ { first, second }, first < second ? 2 : 0 };
         for (size_t origin = 0; origin < ORIGIN_NR; origin++) {
             const json_t *choice = json_object_get(
                 json_object_get(saved, series_keys[origin]), wanted->entry->text);
@@ -154,6 +184,19 @@ void metric_names_resume(struct metric_names *names, struct str state)
 }
 
 /* ---- reports ---- */
+
+bool metric_names_started_over(const struct metric_names *names, const char *metric)
+{
+    for (size_t w = 0; w < names->wanted.len; w++) {
+        const struct wanted_name *wanted = &names->wanted.ptr[w];
+        if (wanted->began.len == 2 && has_first_steps(wanted->entry)
+            && str_eq_c(wanted->name, metric)) {
+            return wanted->began.steps[0] == wanted->entry->first.steps[0]
+                   && wanted->began.steps[1] == wanted->entry->first.steps[1];
+        }
+    }
+    return false;
+}
 
 /* NULL: the metric's points continue the earlier ones. */
 static const char *resume_doubt(const struct wanted_name *wanted)

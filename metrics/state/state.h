@@ -230,8 +230,9 @@ struct queued_point {
     int64_t step, time_ms;
     double value;
     bool stepped;
-    bool inherited; /* the step is that of an earlier line */
-    int64_t batch;  /* of a running mean that later batches replace; else -1 */
+    bool inherited;  /* the step is that of an earlier line */
+    int64_t heading; /* as in metric_names */
+    int64_t batch;   /* of a running mean that later batches replace; else -1 */
 };
 
 /* Series compete only within one origin, so a program may print what it also writes to
@@ -298,6 +299,9 @@ char *metric_names_save(const struct metric_names *names, bool ended);
 bool metric_names_take_change(struct metric_names *names);
 /* Before the first line; text that is not such a state is ignored. */
 void metric_names_resume(struct metric_names *names, struct str state);
+/* Whether a resumed attempt's own first two steps of the metric, which the sweep file
+ * names, are those with which the trial began. */
+bool metric_names_started_over(const struct metric_names *names, const char *metric);
 
 /* After a resumed attempt: takes the warnings about points that may not continue the
  * earlier ones, one in each call (*next starts at 0; mem_free the text). */
@@ -308,6 +312,12 @@ bool metric_names_resume_warning(const struct metric_names *names,
 /* ---- scan: the state that the stages of metric parsing share: what is remembered for
  * an attempt, and the line that is being read. */
 
+/* The first two distinct steps. One alone may be an evaluation before training. */
+struct first_steps {
+    int64_t steps[2];
+    size_t len;
+};
+
 /* A name of an attempt; points refer to `text`. */
 struct name_entry {
     uint64_t count;       /* points so far */
@@ -315,6 +325,8 @@ struct name_entry {
     int64_t last_step;    /* of the newest, when count > 0 */
     int64_t top_step;     /* the greatest */
     double last_value;
+    struct first_steps first;
+    bool headed;       /* a step was the epoch of a heading */
     bool counted;      /* a step was not the program's, or below the one before */
     bool positioned;   /* a step was parsed from the output or a file */
     bool in_file;      /* a file has it, so printed values are ignored */
@@ -426,6 +438,8 @@ struct wanted_name {
     struct str base;       /* "loss" of `val_loss` and `loss [epoch]`; else empty */
     bool has_label;        /* it is the full name of a series */
     struct series_choice choices[ORIGIN_NR];
+    struct first_steps began; /* of the earlier attempts */
+    bool has_first_steps;     /* as of metric_names_take_change */
     enum qualifier
         qualifier; /* legacy: the best printed so far; worse ones no longer match */
     /* Points of a name that differs only in case ("Loss"). They count at exit if
@@ -472,6 +486,9 @@ struct metric_names {
     bool files_first;   /* see emit/files_first.c */
     VEC(struct agent_point) waiting; /* printed, but a file may have them too */
     bool ignores_global_step;        /* in lines, as before SWEEP_RULES 5 */
+    bool follows_steps;              /* since SWEEP_RULES 10 */
+    bool resumed;                    /* it was given the files of an earlier attempt */
+    int64_t heading;                 /* 1 + the epoch that was printed last; 0: none */
     bool split_noted;
     bool had_whole_epochs; /* as steps, before the first fraction */
     struct epoch_clock clock;
@@ -554,6 +571,11 @@ static inline void name_entry_count(struct name_entry *entry,
 {
     if (entry->count == 0 || point->step > entry->top_step) {
         entry->top_step = point->step;
+    }
+    entry->first.len = entry->count > 0 ? entry->first.len : 0;
+    if (entry->count == 0
+        || (entry->first.len == 1 && point->step != entry->last_step)) {
+        entry->first.steps[entry->first.len++] = point->step;
     }
     entry->counted |= entry->count > 0 && point->step < entry->last_step;
     entry->count++;
