@@ -12,7 +12,8 @@ add_module(agent_core engine mirror)
 target_link_libraries(agent_core PUBLIC core base)
 
 add_module(agent . batch files follow machine prepare process)
-target_sources(agent PRIVATE helper/stale_copies.c)
+target_sources(agent PRIVATE helper/stale_copies.c helper/tree.c)
+set_source_files_properties(helper/tree.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
 target_link_libraries(agent PUBLIC agent_core metrics proto_wire packages http base_sys PkgConfig::uv
   PRIVATE flush_bytes hook_bytes PkgConfig::zlib ${CMAKE_DL_LIBS})
 # Started by the library at run time.

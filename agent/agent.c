@@ -140,6 +140,7 @@ static void on_upkeep(uv_timer_t *timer)
     recovery_poll(agent);
     publisher_poll(agent->publisher);
     outputs_poll(agent);
+    trial_resume_poll(agent);
     trial_socket_poll(agent);
 }
 
@@ -202,6 +203,9 @@ static void on_sweep(struct agent *agent, const struct codec_message *message)
         event.as.sweep.grace_ms = file->spec->run.grace_ms;
         event.as.sweep.time_limit_ms = file->spec->run.time_limit_ms;
         event.as.sweep.checkpoints = file->spec->run.checkpoint != CHECKPOINT_NONE;
+        event.as.sweep.keeps_files =
+            event.as.sweep.checkpoints || file->keeps_work_files
+            || file->keeps_checkpoints || file->spec->artifacts_len > 0;
         event.as.sweep.advisory = file->spec->stop_advisory;
         event.as.sweep.resources = file->spec->run.resources;
         event.as.sweep.has_workers =
@@ -487,7 +491,7 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
     agent->closing = true;
     agent->closed = closed;
     agent->closed_ctx = closed_ctx;
-    agent->closing_parts = 4;
+    agent->closing_parts = 5;
     if (agent->publisher != NULL) {
         publisher_finish(agent->publisher);
     }
@@ -522,6 +526,7 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
     gpu_monitor_close(agent);
     uv_close((uv_handle_t *)&agent->timer, on_handle_closed);
     uv_close((uv_handle_t *)&agent->upkeep, on_handle_closed);
+    uv_close((uv_handle_t *)&agent->stop_timer, on_handle_closed);
     uv_close((uv_handle_t *)&agent->later, on_handle_closed);
 }
 
@@ -773,6 +778,8 @@ enum err_code agent_create(const struct agent_config *config,
     uv_idle_init(agent->loop, &agent->later);
     uv_timer_init(agent->loop, &agent->upkeep);
     agent->upkeep.data = agent;
+    uv_timer_init(agent->loop, &agent->stop_timer);
+    agent->stop_timer.data = agent;
     agent->timer.data = agent;
     agent->later.data = agent;
     agent->follower = follower_create(agent->loop);

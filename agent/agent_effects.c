@@ -289,7 +289,7 @@ void agent_carry_out(struct agent *agent, struct agent_effect *effect)
         trial_start(agent, effect);
         return;
     case AGENT_FX_TERM:
-        trial_term(agent, effect->serial, effect->as.grace_ms);
+        trial_term(agent, effect->serial, effect->as.term);
         return;
     case AGENT_FX_KILL:
         trial_kill(agent, effect->serial);

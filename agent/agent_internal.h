@@ -111,19 +111,23 @@ struct trial {
     uv_work_t copy; /* of the project, or a check after its exit, while `copying` */
     struct err copy_err;
     bool copying;
-    char *checkpoint_dir;       /* NULL: it has none */
-    uint64_t checkpoint_digest; /* when it started */
-    bool preempted;             /* its job was, when its program exited */
-    bool resumed;               /* its checkpoint folder held something */
+    char *checkpoint_dir;        /* NULL: it has none */
+    struct trial_resume *resume; /* the same; until its process has ended */
+    struct trial_stop *stop;     /* NULL: no TERM has had to wait */
+    bool is_in_home;             /* as in rec_started */
+    bool has_saved;              /* it has changed its checkpoint */
+    bool preempted;              /* its job was, when its program exited */
+    bool resumed;                /* it was given files of an earlier attempt */
     bool waiting; /* for the programs of an earlier agent process to end */
     struct agent_fx_start start; /* how it was or is to be started */
     bool stopping;               /* TERM or KILL was asked for */
+    bool is_pruned;              /* … or will be, by a pruner */
     bool told;                   /* … and its program asked and was told so */
     bool is_bound;               /* to CPUs of its own: */
     struct cpu_set bound;
     bool has_group;        /* a control group, which limits its memory */
     bool abandoned;        /* goes when the copy, or the taking of its files, is over */
-    unsigned takings;      /* of its files, see artifacts.c */
+    unsigned takings;      /* jobs that read its files, see trial_job_done */
     struct timespec since; /* files of its working directory count from then on */
     bool watched;          /* see shared_files_begin */
     bool saw_loss;         /* parts of the work-dir were removed while it ran … */
@@ -133,12 +137,15 @@ struct trial {
     bool spoiled;          /* see work_dir_spoils_end */
     bool no_space;         /* see work_dir_was_full */
     char *failure;         /* why it fails even with exit status 0; owned; or NULL */
-    char *restart;         /* see trial_preload_restart_cause */
+    char *restart;         /* why it needs another attempt; owned; or NULL */
     char *input_change;    /* as in agent_ev_exited; owned */
     bool input_was_shared;
-    bool has_objective; /* it has reported that metric */
-    bool gone;          /* nothing of its program runs any more */
-    int gpu_claim;      /* see gpu_claims_take; -1: none */
+    bool has_objective;      /* it has reported that metric */
+    uint64_t reports;        /* … so often, */
+    struct mono reported_at; /* … last at this time, */
+    int64_t step_ms;         /* … and at most this far apart */
+    bool gone;               /* nothing of its program runs any more */
+    int gpu_claim;           /* see gpu_claims_take; -1: none */
     uint64_t gpu_mask;
     struct trial_gpus gpus;
     struct mono started_at;
@@ -269,7 +276,8 @@ struct agent {
     struct list clients;
     struct tracking *tracking;
 
-    uv_timer_t upkeep; /* checks the work-dir, publishes results */
+    uv_timer_t upkeep;     /* checks the work-dir, publishes results */
+    uv_timer_t stop_timer; /* see trial_stop.c */
     uv_timer_t timer;
     int64_t timer_at; /* ns; INT64_MAX: not running */
     bool stepping;
@@ -341,7 +349,7 @@ void trial_start(struct agent *agent, const struct agent_effect *effect);
 /* The programs of an earlier agent process have ended. */
 void trials_go_on(struct agent *agent);
 /* Stops it: TERM with the grace, or KILL. */
-void trial_term(struct agent *agent, uint64_t serial, int64_t grace_ms);
+void trial_term(struct agent *agent, uint64_t serial, struct agent_fx_term term);
 void trial_kill(struct agent *agent, uint64_t serial);
 /* Removes its files and the trial itself. */
 void trial_forget(struct agent *agent, const struct agent_effect *effect);
@@ -429,6 +437,8 @@ size_t artifacts_deposit(struct agent *agent,
                          struct agent_file *files);
 /* The program is gone: takes what it left, then calls trial_over, perhaps at once. */
 void artifacts_end(struct trial *trial);
+/* Counts down `takings`, for which that waits. May free the trial. */
+void trial_job_done(struct trial *trial);
 /* Who waits for a file to be taken; `why` says why it was not, NULL: it was. Not called
  * when the trial is abandoned. */
 struct taking_waiter {

@@ -195,7 +195,6 @@ static void taking_done(uv_work_t *work, int status)
     struct taking *taking = container_of(work, struct taking, work);
     struct trial *trial = taking->trial;
     bool at_end = taking->as == NULL;
-    trial->takings--;
     trial->files_cut = atomic_load(&trial->agent->hurry);
     if (!trial->abandoned) {
         hand_over(taking);
@@ -206,14 +205,22 @@ static void taking_done(uv_work_t *work, int status)
         answer(taking);
     }
     taking_free(taking);
-    if (trial->takings > 0) {
+    if (at_end && !trial->abandoned) {
+        trial->takings--;
+        trial_over(trial);
+    } else {
+        trial_job_done(trial);
+    }
+}
+
+void trial_job_done(struct trial *trial)
+{
+    if (--trial->takings > 0) {
         return;
     }
     if (trial->abandoned) {
         trial_abandoned(trial);
-    } else if (at_end) {
-        trial_over(trial);
-    } else if (trial->gone) {
+    } else if (trial->gone && trial->gpus.on_sampled == NULL) {
         artifacts_end(trial);
     }
 }

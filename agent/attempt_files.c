@@ -49,8 +49,8 @@ void attempt_files_settle(struct trial *trial)
                    "it fails the start on the loop's thread");
     }
     /* A copy has stamps, but they do not outlast this process. */
-    bool needs_times = trial->sweep->spec->artifacts_len > 0
-                       && (trial->project == NULL || trial->checkpoint_dir != NULL);
+    bool needs_times = trial->project != NULL ? trial->resume != NULL
+                                              : trial->sweep->spec->artifacts_len > 0;
     struct timespec from = { 0 };
     IGNORE_ERR(clock_gettime(CLOCK_REALTIME, &from), "the clock is there");
     for (int i = 0;
@@ -83,7 +83,8 @@ void attempt_files_begin(struct trial *trial)
     }
     trial->since = file_clock();
     shared_files_begin(trial);
-    if (trial->checkpoint_dir != NULL) {
+    if (trial->resume != NULL && trial->project == NULL
+        && trial->sweep->spec->artifacts_len > 0) {
         recovery_mark(trial);
     }
 }
@@ -118,9 +119,9 @@ static void list_changes(struct attempt_files *files)
     for (size_t i = 0; i < spec->artifacts_len; i++) {
         vec_push(&manifest->patterns, spec->artifacts[i].path);
     }
-    if (scratch_has_artifacts(trial->scratch)) {
+    if (trial->resume != NULL || scratch_has_artifacts(trial->scratch)) {
         manifest_add_tree(manifest, (struct file_search){ PLACE_ARTIFACTS, FILE_CREATED,
-                                                          trial->scratch->artifacts_dir,
+                                                          trial_artifacts_dir(trial),
                                                           .is_temporary = true });
     }
     list_project(files);
@@ -151,6 +152,15 @@ static bool keeps_checkpoint(const struct trial *trial)
                          && end->signal == 0;
 }
 
+/* Its files are stored when it is over. */
+static bool will_resume(const struct trial *trial)
+{
+    const struct helper_news *end = &trial->end;
+    return trial->resume != NULL && !trial->is_pruned
+           && (end->signalled
+               || (trial->agent->leaving && (end->term_sent || end->kill_sent)));
+}
+
 struct attempt_files *attempt_files_create(struct trial *trial)
 {
     const struct trial_observer *observer = trial->agent->observer;
@@ -160,12 +170,15 @@ struct attempt_files *attempt_files_create(struct trial *trial)
     if (work_copy_original(trial->project) != NULL) {
         shared_files_check_copy(trial);
     }
+    if (trial->resume != NULL) {
+        trial_resume_exited(trial);
+    }
     /* An observed trial is a test run, whose home is discarded. */
     struct attempt_files files = {
         .trial = trial,
         .is_complete = !trial->no_space,
         .keeps_project = observer == NULL && trial->project != NULL
-                         && trial->sweep->keeps_work_files,
+                         && trial->sweep->keeps_work_files && !will_resume(trial),
         .checks_code = trial->code.needs_check,
     };
     if (observer == NULL && keeps_checkpoint(trial)) {
@@ -180,8 +193,8 @@ struct attempt_files *attempt_files_create(struct trial *trial)
     }
     bool is_needed =
         (files.is_complete && shared_files_end(trial, &files.writes))
-        || observer != NULL || files.checks_code || files.checkpoint != NULL
-        || scratch_has_artifacts(trial->scratch)
+        || observer != NULL || trial->resume != NULL || files.checks_code
+        || files.checkpoint != NULL || scratch_has_artifacts(trial->scratch)
         || trial->sweep->spec->artifacts_len > 0
         || (files.keeps_project && !work_copy_is_plainly_unchanged(trial->project));
     return is_needed ? mem_dup(&files, sizeof files) : NULL;
@@ -189,13 +202,16 @@ struct attempt_files *attempt_files_create(struct trial *trial)
 
 /* ---- its readers ---- */
 
-void attempt_files_take(struct attempt_files *files, struct capture *capture)
+static void take_files(struct attempt_files *files, struct capture *capture)
 {
     struct trial *trial = files->trial;
     const struct sweep_spec *spec = trial->sweep->spec;
     const struct helper_news *end = &trial->end;
     if (trial->agent->observer == NULL) {
         list_changes(files);
+    }
+    if (trial->resume != NULL) {
+        trial_resume_protect(trial, &files->manifest);
     }
     if (files->checks_code) {
         trial_code_check(&trial->code, &files->manifest, trial->project,
@@ -219,6 +235,17 @@ void attempt_files_take(struct attempt_files *files, struct capture *capture)
     files->kept.lost_checkpoint = files->kept.lost_checkpoint
                                   && trial->sweep->checkpoint_path != NULL
                                   && checkpoint_spare(trial->checkpoint_dir);
+}
+
+void attempt_files_take(struct attempt_files *files, struct capture *capture)
+{
+    struct trial *trial = files->trial;
+    if (trial->resume == NULL || trial_resume_save(trial)) {
+        take_files(files, capture);
+    }
+    if (trial->resume != NULL) {
+        trial_resume_vacate(trial);
+    }
 }
 
 static void report_kept(struct trial *trial, const struct kept_files *kept)
@@ -278,6 +305,9 @@ static void report_outputs(struct attempt_files *files, const struct capture *ca
 void attempt_files_report(struct attempt_files *files, const struct capture *capture)
 {
     report_kept(files->trial, &files->kept);
+    if (files->trial->resume != NULL) {
+        trial_resume_report(files->trial);
+    }
     if (files->is_complete) {
         shared_files_report(files->trial, &files->manifest, &files->writes, capture);
     }

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
+#include "agent/files/save_plan.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -23,11 +24,11 @@
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
 #include "base/sys/remove_later.h"
-#include "core/work_files.h"
+#include "package/rules/entry_names.h"
 
 /* Of folders that are being removed. */
 #define GONE_PREFIX ".gone-"
-/* A digest is made on the event loop, so it looks at this many entries at most … */
+/* A digest looks at this many entries at most … */
 #define DIGEST_ENTRIES_MAX 1000u
 /* … and reads only files up to this size. */
 #define DIGEST_FILE_BYTES_MAX 16384
@@ -37,6 +38,25 @@
 static char *local_root(const struct agent *agent)
 {
     return fsx_path_join(agent->work_dir, CHECKPOINTS_NAME);
+}
+
+/* A pool's jobs may share only the directory of the access file. NULL: this agent
+ * shares none with the others. */
+static char *home_root(const struct agent *agent)
+{
+    AUTO_FREE char *parent = fsx_path_join(agent->work_dir, "..");
+    AUTO_FREE char *real = NULL;
+    const char *home = agent->preparer.in_place ? parent : agent->shared_dir;
+    return home != NULL && (agent->job != NULL || entry_is_home(home))
+                   && access(home, W_OK) == 0
+                   && fsx_real_path(home, &real, NULL) == ERR_OK
+               ? fsx_path_join(real, CHECKPOINTS_NAME)
+               : NULL;
+}
+
+static char *files_path(const char *dir)
+{
+    return mem_printf("%s" TRIAL_FILES_SUFFIX, dir);
 }
 
 static char *trial_dir(const char *root, const char *sweep_id, uint32_t trial)
@@ -89,7 +109,7 @@ void checkpoint_read_state(const char *dir, struct strbuf *out)
 
 /* Moves the folder out of the way and has it removed; false: it is not there. */
 static bool
-remove_dir(struct agent *agent, const char *root, const char *dir, const char *as)
+remove_one(struct agent *agent, const char *root, const char *dir, const char *as)
 {
     char *gone = mem_printf("%s/" GONE_PREFIX "%s", root, as);
     if (rename(dir, gone) != 0) {
@@ -104,6 +124,16 @@ remove_dir(struct agent *agent, const char *root, const char *dir, const char *a
     return true;
 }
 
+/* With the trial's other files. */
+static bool
+remove_dir(struct agent *agent, const char *root, const char *dir, const char *as)
+{
+    AUTO_FREE char *files = files_path(dir);
+    AUTO_FREE char *files_as = files_path(as);
+    remove_one(agent, root, files, files_as);
+    return remove_one(agent, root, dir, as);
+}
+
 enum err_code checkpoint_take(struct agent *agent,
                               const struct sweep_file *sweep,
                               struct attempt_key key,
@@ -112,24 +142,30 @@ enum err_code checkpoint_take(struct agent *agent,
                               struct err *err)
 {
     AUTO_FREE char *local = local_root(agent);
-    bool shared = sweep->checkpoint_path != NULL;
-    const char *root = shared ? sweep->checkpoint_path : local;
+    AUTO_FREE char *home =
+        sweep->spec->run.checkpoint == CHECKPOINT_AUTO ? home_root(agent) : NULL;
+    const char *root = text_or(sweep->checkpoint_path, text_or(home, local));
+    bool shared = root != local;
     if (!run_id_is_valid(sweep->sweep_id)) { /* it names a folder */
         return err_set(err, ERR_INVALID, "the sweep has no valid id");
     }
     AUTO_FREE char *dir = trial_dir(root, sweep->sweep_id, key.trial);
     if (shared && key.attempt > 1) {
+        AUTO_FREE char *parent = fsx_path_join(root, sweep->sweep_id);
+        network_fs_refresh(parent);
         network_fs_refresh(dir); /* another node may have saved a checkpoint */
     }
     if (shared) {
         AUTO_FREE char *spared = spared_path(dir);
         unlink(spared);
     }
+    AUTO_FREE char *files = files_path(dir);
     if (fresh) {
         /* With the time, because a restored home uses attempt numbers again. */
         AUTO_FREE char *as = mem_printf("%s-%u-%u-%lld", sweep->sweep_id, key.trial,
                                         key.attempt, (long long)clock_wall().ms);
-        if (!remove_dir(agent, root, dir, as) && dir_has_entries(dir)) {
+        if ((!remove_dir(agent, root, dir, as) && dir_has_entries(dir))
+            || fsx_exists(files)) {
             return err_set(err, ERR_IO,
                            "cannot remove the outdated checkpoint directory '%s': "
                            "remove it by hand",
@@ -141,44 +177,10 @@ enum err_code checkpoint_take(struct agent *agent,
         err_wrap(err, "checkpoint folder");
         return code;
     }
-    checkpoint_out->resume = dir_has_entries(dir);
-    if (!checkpoint_out->resume) {
-        checkpoint_save_state(dir, NULL);
-    }
+    checkpoint_out->is_used = !fresh && (dir_has_entries(dir) || fsx_exists(files));
+    checkpoint_out->is_in_home = home != NULL;
     checkpoint_out->dir = mem_take(&dir);
     return ERR_OK;
-}
-
-static struct trial_manifest list_files(const char *dir, size_t entries_max)
-{
-    struct trial_manifest manifest = { .workdir = NULL };
-    manifest_add_tree(&manifest,
-                      (struct file_search){ PLACE_CHECKPOINT, FILE_CREATED, dir,
-                                            .entries_max = entries_max });
-    return manifest;
-}
-
-enum err_code checkpoint_unshare(const char *dir, struct err *err)
-{
-    AUTO_FREE char *copy = mem_printf("%s.copy", dir);
-    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = list_files(dir, 0);
-    enum err_code code = ERR_OK;
-    for (size_t i = 0; code == ERR_OK && i < manifest.files.len; i++) {
-        const struct trial_file *file = manifest.files.ptr[i];
-        if (file->is_link || !file->has_other_names || file->size < STAGED_BYTES_MIN) {
-            continue;
-        }
-        const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, file->modified };
-        unlink(copy);
-        code = fsx_copy_file(file->path, copy, err);
-        if (code == ERR_OK
-            && (utimensat(AT_FDCWD, copy, times, 0) != 0
-                || rename(copy, file->path) != 0)) {
-            code = err_set_errno(err, errno, "cannot replace '%s'", file->path);
-        }
-    }
-    unlink(copy);
-    return code;
 }
 
 /* ---- changes ---- */
@@ -196,13 +198,20 @@ static uint64_t file_digest(const struct trial_file *file)
     return (str_hash64(str_from(file->path)) | 1) * str_hash64(strbuf_str(&text));
 }
 
-uint64_t checkpoint_digest(const char *dir)
+uint64_t checkpoint_digest(const char *dir, uint64_t *top_out)
 {
-    CLEANUP(trial_manifest_fini)
-    struct trial_manifest manifest = list_files(dir, DIGEST_ENTRIES_MAX);
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    manifest_add_tree(&manifest,
+                      (struct file_search){ PLACE_CHECKPOINT, FILE_CREATED, dir,
+                                            .entries_max = DIGEST_ENTRIES_MAX });
     uint64_t sum = 0; /* independent of the order of entries */
+    *top_out = 0;
     for (size_t i = 0; i < manifest.files.len; i++) {
-        sum += file_digest(manifest.files.ptr[i]);
+        const struct trial_file *file = manifest.files.ptr[i];
+        uint64_t digest = file_digest(file);
+        sum += digest;
+        *top_out +=
+            strchr(file->name, '/') == NULL && trial_file_is_state(file) ? digest : 0;
     }
     /* What is too large to compare counts as changed. */
     return manifest.err.code != ERR_TOOBIG ? sum : (uint64_t)clock_mono().ns;
@@ -257,7 +266,11 @@ void checkpoint_remove(struct agent *agent,
                        uint32_t trial)
 {
     AUTO_FREE char *local = local_root(agent);
+    AUTO_FREE char *home = path == NULL ? home_root(agent) : NULL;
     drop(agent, path != NULL ? path : local, sweep_id, trial, path != NULL);
+    if (home != NULL) {
+        drop(agent, home, sweep_id, trial, true);
+    }
 }
 
 void checkpoint_drop(struct agent *agent,
@@ -267,13 +280,13 @@ void checkpoint_drop(struct agent *agent,
 {
     AUTO_FREE char *local = local_root(agent);
     bool shared = sweep != NULL && sweep->checkpoint_path != NULL;
-    const char *root = shared ? sweep->checkpoint_path : local;
     AUTO_FREE char *name = sweep != NULL ? mem_strdup(sweep->sweep_id)
-                                         : sweep_of_run(root, key.trial, run_id);
+                                         : sweep_of_run(local, key.trial, run_id);
     struct run_id sweep_id = { 0 };
     if (name != NULL && run_id_is_valid(name)) {
         memcpy(sweep_id.hex, name, sizeof sweep_id.hex);
-        drop(agent, root, &sweep_id, key.trial, shared);
+        checkpoint_remove(agent, shared ? sweep->checkpoint_path : NULL, &sweep_id,
+                          key.trial);
     }
 }
 
@@ -302,14 +315,23 @@ static void each_trial(struct agent *agent,
     }
 }
 
-void checkpoints_each(struct agent *agent, checkpoint_fn fn)
+static void each_sweep(struct agent *agent, const char *root, checkpoint_fn fn)
 {
-    AUTO_FREE char *root = local_root(agent);
     AUTO_DIR struct dir dir = dir_open(root);
     while (dir_next(&dir)) {
         if (run_id_is_valid(dir.name)) {
             each_trial(agent, root, dir.name, fn);
         }
+    }
+}
+
+void checkpoints_each(struct agent *agent, checkpoint_fn fn)
+{
+    AUTO_FREE char *local = local_root(agent);
+    AUTO_FREE char *home = home_root(agent);
+    each_sweep(agent, local, fn);
+    if (home != NULL) {
+        each_sweep(agent, home, fn);
     }
 }
 
@@ -339,7 +361,8 @@ static void clean_sweep(const char *path, int64_t before_ms)
     AUTO_DIR struct dir dir = dir_open(path);
     while (dir_next(&dir)) {
         AUTO_FREE char *one = fsx_path_join(path, dir.name);
-        if (last_change_ms(one) < before_ms) {
+        AUTO_FREE char *files = files_path(one);
+        if (last_change_ms(one) < before_ms && last_change_ms(files) < before_ms) {
             log_info("checkpoint.removed", "path=%s reason=old", one);
             IGNORE_ERR(fsx_remove_tree(one, NULL), "it only takes room");
         }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* checkpoint.h – the folders in which a trial's attempts keep checkpoints: one for each
  * (sweep, trial), WORK_DIR/checkpoints/SWEEP_ID/TRIAL or, for `{path: FOLDER}`,
- * FOLDER/SWEEP_ID/TRIAL. */
+ * FOLDER/SWEEP_ID/TRIAL. With `auto`, FOLDER is HOME/checkpoints if the agent sees it.
+ */
 #ifndef AGENT_CHECKPOINT_H
 #define AGENT_CHECKPOINT_H
 
@@ -26,8 +27,9 @@ struct sweep_file;
 /* Makes the trial's folder if need be, empties it if `fresh`. The sweep has
  * checkpoints. */
 struct checkpoint {
-    char *dir;   /* absolute, mem_free */
-    bool resume; /* it holds something */
+    char *dir;       /* absolute, mem_free */
+    bool is_used;    /* an earlier attempt may have left something */
+    bool is_in_home; /* as in rec_started */
 };
 enum err_code checkpoint_take(struct agent *agent,
                               const struct sweep_file *sweep,
@@ -50,8 +52,10 @@ char *checkpoint_seal_path(const char *dir) MUST_USE;
  * The trial's next attempt removes the mark. Blocking; any thread. False: it failed. */
 bool checkpoint_spare(const char *dir);
 
-/* A hash of what the directory holds, to tell whether a program changed it. */
-uint64_t checkpoint_digest(const char *dir);
+/* A hash of what the directory holds, to tell whether a program changed it; 0: nothing.
+ * *top_out leaves out logs and subdirectories, which programs also write
+ * before they load anything. Blocking; any thread. */
+uint64_t checkpoint_digest(const char *dir, uint64_t *top_out);
 
 /* Removes the trial's folder. `sweep` NULL: not known any more; then a local folder is
  * found by the trial's run id, one elsewhere stays. */
@@ -77,9 +81,5 @@ void checkpoints_each(struct agent *agent, checkpoint_fn fn);
 
 /* At start: removes what is too old, and what a removal left behind. */
 void checkpoint_clean(struct agent *agent);
-
-/* Replaces hard links to stored files by copies, which a resumed program may overwrite.
- * Blocking; any thread. */
-enum err_code checkpoint_unshare(const char *dir, struct err *err) MUST_USE;
 
 #endif

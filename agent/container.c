@@ -111,6 +111,7 @@ static void add_places(struct wrap *wrap,
     add_mount(wrap, words->project_root, "");
     add_mount(wrap, words->tmp_dir, "");
     add_mount(wrap, words->checkpoint_dir, "");
+    add_mount(wrap, words->checkpoint_dir != NULL ? words->artifacts_dir : NULL, "");
     add_mount(wrap, env->socket_path, "");
     for (size_t i = 0; i < words->spec->inputs.len; i++) {
         add_mount(wrap, words->inputs[i], ",readonly");

@@ -85,8 +85,9 @@ bool publisher_has_results(const struct publisher *publisher);
 /* ---- recovery.c: delivers the files of attempts whose agent process was killed.
  *
  * An attempt with a checkpoint is continued, not repeated, so the files that it wrote
- * are not written again. While it runs, a marker in attempts/ says where they are. The
- * next agent process captures them and reports them under that attempt's number. */
+ * are not written again, and those in the user's directory do not follow it. While it
+ * runs, a marker in attempts/ says where they are. The next agent process captures them
+ * and reports them under that attempt's number. */
 
 struct recovery;
 
@@ -211,6 +212,41 @@ void trial_inputs_check(struct trial *trial);
 /* NULL allowed. */
 void trial_inputs_destroy(struct trial_inputs *inputs);
 
+/* ---- trial_resume.c: an attempt's part in `run.checkpoint`, in the order of the
+ * calls. From trial_resume_restore on, they need trial->resume. */
+
+struct save_summary;
+struct trial_resume;
+
+/* Sets `resume`, `resumed` and `checkpoint_dir`, or else `copy_err`. Then calls `done`,
+ * perhaps immediately, unless the trial was abandoned. */
+void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial));
+void trial_resume_place_copy(struct trial *trial);
+const char *trial_artifacts_dir(const struct trial *trial);
+void trial_resume_add_words(struct trial *trial, struct trial_words *words);
+/* The result of the last poll. */
+const struct save_summary *trial_resume_last_seen(const struct trial *trial);
+/* After attempt_files_settle. Blocking; any thread. */
+enum err_code trial_resume_restore(struct trial *trial, struct err *err) MUST_USE;
+/* Call about twice a second: takes snapshots of complete saves. */
+void trial_resume_poll(struct agent *agent);
+void trial_resume_exited(struct trial *trial);
+/* Keeps the files for the next attempt. False: they must not be stored either. This and
+ * the next two block, and run on any thread. */
+bool trial_resume_save(struct trial *trial);
+/* Corrects which files the capture may move. */
+void trial_resume_protect(const struct trial *trial, struct trial_manifest *manifest);
+void trial_resume_vacate(struct trial *trial);
+/* May set `restart`. */
+void trial_resume_report(struct trial *trial);
+/* NULL allowed. */
+void trial_resume_destroy(struct trial_resume *self);
+
+/* ---- trial_stop.c */
+
+/* Sends TERM once the program is between two saves. Free trial->stop with mem_free. */
+void trial_stop_begin(struct trial *trial, struct agent_fx_term term);
+
 /* ---- trial_wandb.c: the environment variables and reports of a trial that uses W&B.
  */
 
@@ -218,6 +254,8 @@ struct env_texts;
 
 /* Holds import_hook.py, below the directory that is first in trials' PATH. */
 #define IMPORT_HOOK_DIR "import-hook"
+/* Beside it, with an `scontrol` that does not requeue. */
+#define NO_REQUEUE_DIR "no-requeue"
 
 /* Puts a directory with a sitecustomize.py at the front of the trial's PYTHONPATH. */
 void trial_add_python_hook(const struct trial_env *env,

@@ -89,7 +89,7 @@ void shared_files_list(const struct trial *trial, struct trial_manifest *manifes
     AUTO_FREE char *project = users_top(trial);
     const struct write_scope scope = {
         project,
-        { trial->agent->work_dir, trial->checkpoint_dir,
+        { trial->agent->work_dir,
           trial->project != NULL ? work_copy_ancestors(trial->project)->top : NULL }
     };
     manifest_add_logged(manifest, trial->scratch->dir, &scope);

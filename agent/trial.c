@@ -48,6 +48,8 @@ static void process_close(struct trial *trial)
     output_fini(&trial->outputs[1]);
     trial_launch_fini(&trial->launch);
     trial_code_fini(&trial->code);
+    trial_resume_destroy(mem_take(&trial->resume));
+    mem_free(mem_take(&trial->stop));
     trial_data_destroy(mem_take(&trial->data));
     trial_inputs_destroy(mem_take(&trial->inputs));
     if (trial->project != NULL) {
@@ -157,6 +159,17 @@ exec_cause(const struct trial *trial, const struct helper_news *news, struct err
     err_set_errno(err, news->error, "cannot start a process for '%s'", program);
 }
 
+static void note_objective(struct trial *trial)
+{
+    struct mono before = trial->reports > 0 ? trial->reported_at : trial->started_at;
+    trial->reported_at = clock_mono();
+    int64_t ms = before.ns != 0 ? mono_diff_ms(trial->reported_at, before) : 0;
+    /* The first step includes the program's start. */
+    trial->step_ms = trial->reports <= 1 || ms > trial->step_ms ? ms : trial->step_ms;
+    trial->reports++;
+    trial->has_objective = true;
+}
+
 void trial_note_points(struct trial *trial, const struct agent_ev_points *points)
 {
     /* Until the helper reports the start, points gather in one report, whose size is
@@ -168,10 +181,14 @@ void trial_note_points(struct trial *trial, const struct agent_ev_points *points
     if (trial != NULL && trial->sweep->spec->stop_advisory) {
         trial_advice_points(&trial->advice, trial->sweep->spec->stop_metric, points);
     }
-    for (size_t i = 0; trial != NULL && !trial->has_objective && i < points->len; i++) {
+    for (size_t i = 0; trial != NULL && i < points->len; i++) {
         const char *objective = trial->sweep->spec->objective.metric;
-        trial->has_objective =
-            objective == NULL || strcmp(points->points[i].name, objective) == 0;
+        const char *name = points->points[i].name;
+        if (objective != NULL ? strcmp(name, objective) == 0
+                              : !text_has_head(name, "system", '/')) {
+            note_objective(trial);
+            return;
+        }
     }
 }
 
@@ -339,6 +356,7 @@ void trial_speaks(struct trial *trial)
 {
     struct agent_event event = { .kind = AGENT_EV_STARTED, .serial = trial->serial };
     event.as.started.resumed = trial->resumed;
+    event.as.started.is_in_home = trial->is_in_home;
     if (trial->started_at.ns == 0) {
         agent_feed(trial->agent, &event);
     }
@@ -356,6 +374,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         event.kind = AGENT_EV_STARTED;
         event.as.started.pid = news->pid;
         event.as.started.resumed = trial->resumed;
+        event.as.started.is_in_home = trial->is_in_home;
         if (trial->follow != NULL) {
             follow_set_pid(trial->follow, (pid_t)news->pid);
         }
@@ -432,15 +451,10 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
         return code;
     }
     const char *root = NULL;
-    struct checkpoint checkpoint = { 0 };
     code = trial_work_dir_take(trial, &root, err);
-    if (code == ERR_OK && spec->run.checkpoint != CHECKPOINT_NONE) {
-        code = trial_data_take_checkpoint(trial, start->fresh, &checkpoint, err);
-    }
     if (code != ERR_OK) {
         return code;
     }
-    trial->resumed = checkpoint.resume;
     trial->is_bound = start->bound != NULL;
     if (trial->is_bound) {
         trial->bound = *start->bound;
@@ -466,19 +480,15 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .original_root = work_copy_original(trial->project),
                                  .tmp_dir = trial->scratch->dir,
                                  .params_path = trial->scratch->params_path,
-                                 .artifacts_dir = trial->scratch->artifacts_dir,
-                                 .checkpoint_dir = checkpoint.dir,
+                                 .artifacts_dir = trial_artifacts_dir(trial),
+                                 .checkpoint_dir = trial->checkpoint_dir,
                                  .environment = trial->prepared->env,
-                                 .launcher = trial_preload_launcher(trial),
-                                 .resume = checkpoint.resume };
+                                 .launcher = trial_preload_launcher(trial) };
+    trial_resume_add_words(trial, &words);
     trial->data = trial_data_create(trial, &words);
     trial->inputs = trial_inputs_create(&words);
     code = trial_launch_init(&trial->launch, &trial->agent->env, &words, err);
     trial_gpus_warn_idle(trial);
-    mem_free(trial->checkpoint_dir); /* of a start that found no space */
-    trial->checkpoint_dir = checkpoint.dir;
-    trial->checkpoint_digest =
-        checkpoint.resume ? checkpoint_digest(checkpoint.dir) : 0;
     trial_metrics_resume(trial);
     return code;
 }
@@ -551,12 +561,11 @@ static void copy_run(uv_work_t *work)
     if (trial->data != NULL && trial->copy_err.code == ERR_OK) {
         IGNORE_ERR(trial_data_ready(trial, &trial->copy_err), "likewise");
     }
-    if (trial->resumed && trial->copy_err.code == ERR_OK) {
-        IGNORE_ERR(checkpoint_unshare(trial->checkpoint_dir, &trial->copy_err),
-                   "likewise");
-    }
     trial_code_read(&trial->code);
     attempt_files_settle(trial);
+    if (trial->resume != NULL && trial->copy_err.code == ERR_OK) {
+        IGNORE_ERR(trial_resume_restore(trial, &trial->copy_err), "likewise");
+    }
 }
 
 static void copy_done(uv_work_t *work, int status)
@@ -606,20 +615,18 @@ static struct trial *trial_create(struct agent *agent,
     return trial;
 }
 
-static void trial_launch(struct trial *trial, const struct agent_fx_start *start)
+static void launch_with_checkpoint(struct trial *trial)
 {
-    struct err err = { 0 };
-    if (trial_gpus_claim(trial, &err) != ERR_OK
-        || launch_prepare(trial, start, &err) != ERR_OK) {
+    struct err err = trial->copy_err;
+    if (err.code != ERR_OK || launch_prepare(trial, &trial->start, &err) != ERR_OK) {
         start_failed(trial, err.code, err.msg);
         return;
     }
     bool is_made = trial->project == NULL || work_copy_is_made(trial->project);
     bool reads_code = trial_code_begin(trial);
-    if (!is_made || reads_code || trial->resumed || trial->inputs != NULL
+    if (!is_made || reads_code || trial->resume != NULL || trial->inputs != NULL
         || trial->data != NULL || trial->sweep->spec->artifacts_len > 0) {
         trial->copying = true;
-        trial->copy_err = (struct err){ 0 };
         int rc = uv_queue_work(trial->agent->loop, &trial->copy, copy_run, copy_done);
         if (rc != 0) {
             trial->copying = false;
@@ -627,6 +634,17 @@ static void trial_launch(struct trial *trial, const struct agent_fx_start *start
         }
     } else if (trial_spawn(trial, &err) != ERR_OK) {
         start_failed(trial, err.code, err.msg);
+    }
+}
+
+static void trial_launch(struct trial *trial)
+{
+    struct err err = { 0 };
+    trial->copy_err = err;
+    if (trial_gpus_claim(trial, &err) != ERR_OK) {
+        start_failed(trial, err.code, err.msg);
+    } else {
+        trial_resume_open(trial, launch_with_checkpoint);
     }
 }
 
@@ -669,7 +687,7 @@ void trial_start(struct agent *agent, const struct agent_effect *effect)
         trial->waiting = true;
         return;
     }
-    trial_launch(trial, &trial->start);
+    trial_launch(trial);
 }
 
 static struct trial *first_waiting(const struct agent *agent)
@@ -691,7 +709,7 @@ void trials_go_on(struct agent *agent)
      */
     while (agent->recovery == NULL && (trial = first_waiting(agent)) != NULL) {
         trial->waiting = false;
-        trial_launch(trial, &trial->start);
+        trial_launch(trial);
     }
 }
 
@@ -706,13 +724,12 @@ static void stop_waiting(struct trial *trial)
     }
 }
 
-void trial_term(struct agent *agent, uint64_t serial, int64_t grace_ms)
+void trial_term(struct agent *agent, uint64_t serial, struct agent_fx_term term)
 {
     struct trial *trial = map_u64_get(&agent->trials, serial);
     if (trial != NULL) {
-        trial->stopping = true;
         stop_waiting(trial);
-        helper_attempt_term(&trial->process, grace_ms);
+        trial_stop_begin(trial, term);
     }
 }
 

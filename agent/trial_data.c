@@ -128,7 +128,7 @@ enum err_code trial_data_take_checkpoint(struct trial *trial,
 {
     enum err_code code =
         checkpoint_take(trial->agent, trial->sweep, trial->key, fresh, out, err);
-    if (code != ERR_OK || !out->resume || !rejects_checkpoint(trial, out->dir)) {
+    if (code != ERR_OK || !out->is_used || !rejects_checkpoint(trial, out->dir)) {
         return code;
     }
     mem_free(mem_take(&out->dir));

@@ -227,6 +227,7 @@ void trial_env_init(struct trial_env *env, const struct trial_env_config *config
 {
     *env = (struct trial_env){ .gpus = config->gpus,
                                .has_tracking = config->tracking_url != NULL };
+    env->is_in_slurm_job = first_value(config->environ, "SLURM_JOB_ID") != NULL;
     strbuf_init(&env->block, (size_t)PAYLOAD_MAX);
     const char *path = "/usr/local/bin:/usr/bin:/bin";
     struct flushing flushing = { .preload = NULL };
@@ -413,6 +414,21 @@ static void protect_venv(const struct trial_words *words, struct env_texts *chan
     }
 }
 
+/* Lightning saves on a signal, and resumes from that, only as a task of srun. A trial
+ * with several devices has to start its ranks itself, which a task does not. */
+static void describe_single_task(const struct trial_words *words,
+                                 struct env_texts *changes)
+{
+    static const char *const entries[] = { "SLURM_NTASKS=1",  "SLURM_NTASKS_PER_NODE=1",
+                                           "SLURM_NNODES=1",  "SLURM_PROCID=0",
+                                           "SLURM_LOCALID=0", "SLURM_NODEID=0" };
+    bool is_single = words->spec->run.resources.nodes == 1
+                     && (words->gpu_mask & (words->gpu_mask - 1)) == 0;
+    for (size_t i = 0; is_single && i < ARRAY_LEN(entries); i++) {
+        env_texts_add(changes, entries[i]);
+    }
+}
+
 static void add_inherited(struct trial_launch *launch,
                           const struct trial_env *env,
                           const struct trial_words *words)
@@ -420,8 +436,20 @@ static void add_inherited(struct trial_launch *launch,
     struct env_texts changes = { 0 };
     bool in_container =
         words->environment != NULL && env_is_container(words->environment->kind);
+    bool may_requeue =
+        env->is_in_slurm_job && words->spec->run.save_signal != 0 && !in_container;
+    AUTO_FREE char *bin =
+        may_requeue ? mem_printf("%s/" NO_REQUEUE_DIR ":%s", env->bin_dir, env->bin_dir)
+                    : NULL;
     if (words->environment != NULL && !in_container) {
-        environment_variables(words->environment, env->bin_dir, env->path, &changes);
+        environment_variables(words->environment, text_or(bin, env->bin_dir), env->path,
+                              &changes);
+    } else if (may_requeue) {
+        AUTO_FREE char *path = mem_printf("PATH=%s:%s", bin, env->path);
+        env_texts_add(&changes, path);
+    }
+    if (may_requeue) {
+        describe_single_task(words, &changes);
     }
     /* A container gets only the variables that its sweep file lists. */
     if (words->spec->run.resources.nodes > 1 || in_container) {
@@ -526,6 +554,7 @@ struct command_setting trial_words_setting(const struct trial_words *words)
         .run_id = words->run_id->hex,
         .artifacts = words->artifacts_dir,
         .checkpoint_dir = text_or(words->checkpoint_dir, words->scratch_checkpoint_dir),
+        .latest_checkpoint = words->latest_checkpoint,
         .config = words->config_path,
         .args_json_file = words->args_json_path,
         .inputs = words->inputs,
@@ -578,19 +607,26 @@ enum err_code trial_launch_init(struct trial_launch *launch,
                                 struct err *err)
 {
     *launch = (struct trial_launch){ 0 };
-    struct argv argv;
+    CLEANUP(argv_fini) struct argv argv = { 0 };
+    CLEANUP(argv_fini) struct argv resume = { 0 };
     const struct command_setting setting = trial_words_setting(words);
     enum err_code code = command_expand(words->spec->command, words->spec->space,
                                         words->x, &setting, &argv, err);
+    if (code == ERR_OK && words->adds_resume_args && words->spec->run.resume != NULL) {
+        code = command_expand(words->spec->run.resume, words->spec->space, words->x,
+                              &setting, &resume, err);
+    }
     if (code != ERR_OK) {
         return code;
     }
     strbuf_init(&launch->payload, (size_t)PAYLOAD_MAX);
     strbuf_add(&launch->payload, words->work_dir, strlen(words->work_dir) + 1);
     add_command(launch, &argv, words);
+    for (size_t i = 0; i < resume.len; i++) {
+        add_word(launch, resume.words[i]);
+    }
     launch->program = mem_strdup(argv.len > 0 ? argv.words[0] : "");
     launch->work_dir = mem_strdup(words->work_dir);
-    argv_fini(&argv);
     add_env(launch, env, words);
     if (launch->payload.toobig || launch->argc == 0 || launch->argc > HELPER_STRINGS_MAX
         || launch->envc > HELPER_STRINGS_MAX) {

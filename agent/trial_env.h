@@ -25,9 +25,10 @@ struct trial_env {
     struct env_texts rank;   /* SLURM_NTASKS and the like, which the block lacks */
     const struct gpus *gpus; /* that the agent offers; borrowed */
     bool has_tracking;       /* MLflow clients of trials reach this agent */
-    uint32_t threads_said;   /* bit i: the block has thread_variables[i] */
-    char *bin_dir;           /* first in PATH */
-    char *path;              /* the rest of it */
+    bool is_in_slurm_job;
+    uint32_t threads_said; /* bit i: the block has thread_variables[i] */
+    char *bin_dir;         /* first in PATH */
+    char *path;            /* the rest of it */
     char *socket_path;
     char *helper_path;
     char *nodes;            /* as in trial_env_config */
@@ -80,9 +81,11 @@ struct trial_words {
     const char *artifacts_dir;  /* WINNOW_ARTIFACTS */
     const char *checkpoint_dir; /* WINNOW_CHECKPOINT_DIR; NULL: none */
     const struct environment *environment; /* NULL: the agent's own */
-    bool resume;               /* … holds something: WINNOW_RESUME=1, else 0 */
-    const char *launcher;      /* for run.preload; NULL: Python starts as usual */
-    const char *const *inputs; /* the path of each of spec->inputs */
+    bool resume;                   /* … holds something: WINNOW_RESUME=1, else 0 */
+    bool adds_resume_args;         /* those of `run.resume` */
+    const char *latest_checkpoint; /* NULL: none */
+    const char *launcher;          /* for run.preload; NULL: Python starts as usual */
+    const char *const *inputs;     /* the path of each of spec->inputs */
     /* From trial_inputs_create; NULL: none. */
     const char *config_path;            /* WINNOW_CONFIG */
     const char *wandb_path;             /* WANDB_SWEEP_PARAM_PATH */

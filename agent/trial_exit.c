@@ -30,9 +30,6 @@ void trial_report_exit(struct trial *trial,
 {
     bool interrupted = trial->stopping || news->signalled || trial->preempted
                        || news->outcome == HELPER_OUTCOME_UNKNOWN;
-    bool saved =
-        interrupted && trial->checkpoint_dir != NULL
-        && checkpoint_digest(trial->checkpoint_dir) != trial->checkpoint_digest;
     AUTO_FREE char *no_space =
         trial->no_space ? mem_printf("%s, in '%s'", cause_text(CAUSE_NO_SPACE),
                                      trial->agent->work_dir)
@@ -60,7 +57,7 @@ void trial_report_exit(struct trial *trial,
         .resumable = trial->checkpoint_dir != NULL,
         .ended = { .exit_status = news->exit_code,
                    .signal = news->signal,
-                   .checkpoint_changed = saved,
+                   .checkpoint_changed = interrupted && trial->has_saved,
                    .whole_job =
                        mono_before(trial->started_at, trial->agent->whole_job_start),
                    .steps_counted = steps_were_counted(trial),

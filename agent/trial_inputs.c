@@ -68,6 +68,7 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     }
     trial->project = work_copy_take(
         prepared->copies, sweep_file_key(trial->sweep->sweep, trial->sweep->revision));
+    trial_resume_place_copy(trial);
     *dir_out = work_copy_dir(trial->project);
     return ERR_OK;
 }
@@ -81,7 +82,7 @@ enum err_code trial_work_dir_make(struct trial *trial, struct err *err)
         .directory = text_or(prepared->left_out.directory, trial->sweep->root),
         .left_out = &prepared->left_out,
         .growing = { trial->agent->work_dir, trial->sweep->checkpoint_path },
-        .destination = trial->agent->work_dir,
+        .destination = text_or(trial->checkpoint_dir, trial->agent->work_dir),
     };
     return work_copy_make(trial->project, &source, err);
 }

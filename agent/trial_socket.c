@@ -224,6 +224,7 @@ answer_suggest(struct trial *trial, const struct request *r, struct strbuf *repl
 static const char *should_stop_reply(struct trial *trial)
 {
     bool advised = agent_core_advises_stop(trial->agent->core, trial->serial);
+    trial->stopping |= trial->stop != NULL;
     trial->told = trial->stopping;
     trial_advice_answered(&trial->advice, advised);
     return trial->stopping || advised ? "stop" : "go";

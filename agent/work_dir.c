@@ -17,6 +17,7 @@
 #include "base/sys/anchor.h"
 #include "base/sys/claim.h"
 #include "base/sys/clock.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 
@@ -39,6 +40,21 @@ static enum err_code install_import_hook(const struct agent *agent, struct err *
                           : code;
 }
 
+/* A program that requeues its job after a save would end the other trials there. */
+static enum err_code install_scontrol(const struct agent *agent, struct err *err)
+{
+    static const char script[] = "#!/bin/sh\n"
+                                 "[ \"$1\" != requeue ] || exit 0\n"
+                                 "own=${0%/*}:\n"
+                                 "PATH=${PATH%%\"$own\"*}${PATH#*\"$own\"}\n"
+                                 "exec scontrol \"$@\"\n";
+    AUTO_FREE char *dir = fsx_path_join(agent->tools_dir, "bin/" NO_REQUEUE_DIR);
+    AUTO_FREE char *path = fsx_path_join(dir, "scontrol");
+    enum err_code code = fsx_mkdirs(dir, 0700, err);
+    return code == ERR_OK ? fsx_write_atomic(path, script, strlen(script), 0700, err)
+                          : code;
+}
+
 static enum err_code fill_bin(const struct agent *agent, struct err *err)
 {
     AUTO_FREE char *bin = fsx_path_join(agent->tools_dir, "bin");
@@ -48,6 +64,9 @@ static enum err_code fill_bin(const struct agent *agent, struct err *err)
     if (code == ERR_OK
         && (symlink(agent->helper_path, link) != 0 || access(link, X_OK) != 0)) {
         return err_set_errno(err, errno, "cannot make link '%s'", link);
+    }
+    if (code == ERR_OK && environ_nonempty("SLURM_JOB_ID") != NULL) {
+        code = install_scontrol(agent, err);
     }
     return code == ERR_OK ? install_import_hook(agent, err) : code;
 }

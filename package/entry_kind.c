@@ -35,7 +35,9 @@ static bool is_own_cache(const char *dir)
 
 bool entry_is_home(const char *dir)
 {
-    if (is_own_cache(dir)) {
+    if (is_own_cache(dir)
+        || (str_ends(str_from(dir), STR_LIT(TRIAL_FILES_SUFFIX))
+            && has(dir, TRIAL_FILES_MARK))) {
         return true;
     }
     return has(dir, "lock")

@@ -78,6 +78,10 @@ struct agent_core;
 #define AGENT_BLOB_HELD_MS 600000
 /* A file that arrived damaged so often is damaged here. */
 #define AGENT_BLOB_DAMAGED_MAX 3u
+/* TERM waits this long for a save to finish, or as long as the grace if that is longer.
+ * With the default grace, it fits the default lead time. Pruning is in no hurry. */
+#define AGENT_SAVE_WAIT_MS        30000
+#define AGENT_PRUNED_SAVE_WAIT_MS 300000
 /* KILL follows the helper's own escalation after this. */
 #define AGENT_KILL_SLACK_MS 5000
 /* An end that may be a batch system's doing is believed after this, unless the agent is
@@ -189,6 +193,7 @@ struct agent_ev_sweep {
     struct resources resources;
     uint32_t parallel; /* attempts at once over all agents; 0: any number */
     bool checkpoints;  /* a trial's attempts have a folder in common */
+    bool keeps_files;  /* those of a pruned trial may be stored or resumed */
     bool advisory;     /* a decision to prune sends no signal */
     bool has_workers;  /* of a model: the coordinator may overcommit slots for them */
     bool prepare;      /* its attempts wait until it is prepared */
@@ -394,6 +399,12 @@ struct agent_fx_start {
     uint32_t seed;
 };
 
+struct agent_fx_term {
+    int64_t grace_ms;
+    int64_t save_ms;     /* the longest wait for a save before it; 0: none */
+    bool follows_report; /* whose save may be about to begin */
+};
+
 struct agent_fx_log_send {
     struct run_id run_id;
     uint64_t offset;
@@ -419,7 +430,7 @@ struct agent_effect {
         } hello;
         struct agent_fx_prepare prepare;
         struct agent_fx_start start;
-        int64_t grace_ms;
+        struct agent_fx_term term;
         bool leaving;                /* HEARTBEAT: a shutdown has begun */
         struct agent_report *report; /* owned */
         struct agent_fx_log_send log_send;

@@ -149,6 +149,7 @@ struct attempt {
     bool is_bound;         /* to those CPUs: */
     struct cpu_set bound;  /* taken from core.cpus */
     bool fresh;            /* starts with an empty checkpoint folder */
+    bool keeps_files;      /* even if it is pruned */
     bool drop_checkpoint;  /* the coordinator does not need the folder here any more */
     enum attempt_stop stop;
     char *stop_cause;

@@ -280,6 +280,18 @@ static bool only_waits(const struct attempt *attempt)
     return attempt->state == ATTEMPT_PREPARING || attempt->start_at != NEVER;
 }
 
+/* Any interrupted program may continue, also from files that winnow knows nothing of.
+ */
+static int64_t save_wait_ms(const struct attempt *attempt)
+{
+    bool is_pruned = attempt->stop == ATTEMPT_STOP_PRUNED;
+    int64_t ms = is_pruned ? AGENT_PRUNED_SAVE_WAIT_MS : AGENT_SAVE_WAIT_MS;
+    if (attempt->stop == ATTEMPT_STOP_FENCED || (is_pruned && !attempt->keeps_files)) {
+        return 0;
+    }
+    return ms > attempt->grace_ms ? ms : attempt->grace_ms;
+}
+
 void attempt_stop(struct agent_core *core,
                   struct attempt *attempt,
                   enum attempt_stop stop,
@@ -308,11 +320,14 @@ void attempt_stop(struct agent_core *core,
     attempt->stop_cause = mem_strdup(cause);
     attempt_move(core, attempt, ATTEMPT_STOPPING);
     attempt->limit_at = NEVER;
-    attempt->kill_at = core_in(core, attempt->grace_ms + AGENT_KILL_SLACK_MS);
+    struct agent_fx_term term = { attempt->grace_ms, save_wait_ms(attempt),
+                                  stop == ATTEMPT_STOP_PRUNED };
+    attempt->kill_at =
+        core_in(core, term.save_ms + term.grace_ms + AGENT_KILL_SLACK_MS);
     core_arm(core, attempt);
     struct agent_effect *effect = core_effect(core, AGENT_FX_TERM);
     effect->serial = attempt->serial;
-    effect->as.grace_ms = attempt->grace_ms;
+    effect->as.term = term;
 }
 
 void on_stop(struct agent_core *core, const struct msg_stop *ev)
@@ -342,6 +357,7 @@ void on_stop(struct agent_core *core, const struct msg_stop *ev)
     const char *cause = ev->cause != NULL && ev->cause[0] != '\0' ? ev->cause
                         : ev->only_unstarted ? causes[STOP_RECALLED]
                                              : causes[ev->reason];
+    attempt->keeps_files &= !ev->discards_files;
     attempt_stop(core, attempt, stops[ev->reason], cause);
     start_due(core);
 }

@@ -121,6 +121,7 @@ void attempt_launch(struct agent_core *core,
                     const struct agent_ev_sweep *file)
 {
     attempt->grace_ms = file->grace_ms;
+    attempt->keeps_files = file->keeps_files;
     attempt->limit_ms = file->time_limit_ms;
     attempt->memory_bytes = file->resources.memory_bytes;
     attempt->launched = true;

@@ -28,6 +28,22 @@ void ancestors_init(struct ancestors *ancestors, const char *top, const char *or
     }
 }
 
+static void move_path(char **path, size_t top_len, const char *top)
+{
+    AUTO_FREE char *old = *path;
+    *path = mem_printf("%s%s", top, old + top_len);
+}
+
+void ancestors_move(struct ancestors *ancestors, const char *top)
+{
+    size_t len = strlen(ancestors->top);
+    for (size_t i = 0; i < ancestors->levels.len; i++) {
+        move_path(&ancestors->levels.ptr[i].dir, len, top);
+    }
+    move_path(&ancestors->end, len, top);
+    move_path(&ancestors->top, len, top);
+}
+
 static bool has_more_entries(const char *path, size_t max)
 {
     AUTO_DIR struct dir entries = dir_open(path);

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "agent/helper/writes.h"
 #include "agent/process/directories.h"
 #include "base/glob.h"
 #include "base/sys/beneath.h"
@@ -114,6 +115,8 @@ static void add_found(struct trial_manifest *manifest,
     file->root = search->root;
     file->is_temporary = search->is_temporary;
     file->is_in_cache = is_project && is_in_project_cache(manifest, path, name);
+    file->is_directory = S_ISDIR(status.st_mode);
+    file->is_open = S_ISREG(status.st_mode) && (status.st_mode & WRITES_OPEN_MODE) != 0;
     if (S_ISLNK(status.st_mode)) {
         describe_link(file, &status);
     } else if (S_ISREG(status.st_mode)) {
@@ -122,6 +125,12 @@ static void add_found(struct trial_manifest *manifest,
     file->has_other_names = status.st_nlink > 1;
     file->size = file->content != NULL ? (uint64_t)status.st_size : 0;
     file->modified = status.st_mtim;
+}
+
+int trial_file_compare_times(const struct trial_file *a, const struct trial_file *b)
+{
+    return timespec_is_before(b->modified, a->modified)
+           - timespec_is_before(a->modified, b->modified);
 }
 
 int trial_file_open(const struct trial_file *file)
@@ -175,11 +184,12 @@ void manifest_add_tree(struct trial_manifest *manifest, struct file_search searc
     AUTO_WALK struct walk walk = walk_open(search.dir);
     for (size_t entries = 1; walk_next(&walk); entries++) {
         AUTO_FREE char *name = fsx_path_join(text_or(search.name, ""), walk.relative);
-        if (!S_ISDIR(walk.status.st_mode) && is_new(&walk.status, search.since)) {
-            add_found(manifest, &search, walk.path, name, walk.status);
-        } else if (S_ISDIR(walk.status.st_mode)
-                   && !is_entered(manifest, &search, walk.path, name)) {
+        bool is_directory = S_ISDIR(walk.status.st_mode);
+        if (is_directory && !is_entered(manifest, &search, walk.path, name)) {
             walk_prune(&walk);
+        } else if ((!is_directory || manifest->lists_directories)
+                   && is_new(&walk.status, search.since)) {
+            add_found(manifest, &search, walk.path, name, walk.status);
         }
         if (walk.depth > 0 && walk.index + 1 == search.siblings_max) {
             walk_skip_siblings(&walk);
@@ -204,6 +214,9 @@ void manifest_add_entry(struct trial_manifest *manifest, struct file_search sear
         add_found(manifest, &search, search.dir, search.name, status);
     } else if (is_entered(manifest, &search, search.dir, search.name)) {
         search.change = FILE_CREATED;
+        if (manifest->lists_directories) {
+            add_found(manifest, &search, search.dir, search.name, status);
+        }
         manifest_add_tree(manifest, search);
     }
 }

@@ -38,7 +38,8 @@ struct trial_file {
     const char *root; /* the directory that reading it must not leave */
     char *content; /* below `root`: this file, or the one it links to; NULL: neither */
     char *link;    /* the target of any other link; relative if it is below `root` */
-    bool is_link, leaves_root;
+    bool is_link, leaves_root, is_directory;
+    bool is_open;      /* see WRITES_OPEN_MODE */
     bool is_temporary; /* the agent will remove it, so it may be moved */
     bool is_in_cache;
     bool existed; /* for PLACE_OUTSIDE: before the attempt first changed it */
@@ -47,10 +48,11 @@ struct trial_file {
     struct timespec modified;
 };
 
-/* Starts zeroed, apart from the first two fields. */
+/* Starts zeroed, apart from the first three fields. */
 struct trial_manifest {
     const char *workdir;        /* `project.workdir`; borrowed; may be NULL */
     VEC(const char *) patterns; /* of `artifacts`, which start there; borrowed */
+    bool lists_directories;
     VEC(struct trial_file *) files;
     struct map_str by_path[PLACE_NR];
     struct map_str
@@ -84,8 +86,8 @@ void manifest_add_models(struct trial_manifest *manifest, const char *work_dir);
 
 struct write_scope {
     const char *project; /* real path of the user's directory */
-    /* The tree above the copy, the checkpoint directory and the like; or NULL. */
-    const char *private_dirs[3];
+    /* The agent's directory and the tree above the copy; or NULL. */
+    const char *private_dirs[2];
 };
 
 /* Has the preloaded library log the changes of the attempt with this $WINNOW_TMP. */
@@ -109,6 +111,8 @@ const struct trial_file *manifest_find(const struct trial_manifest *manifest,
 bool manifest_is_in_cache(struct trial_manifest *manifest,
                           const char *path,
                           const char *rest);
+/* As strcmp; the older one comes first. */
+int trial_file_compare_times(const struct trial_file *a, const struct trial_file *b);
 /* Opens the content for reading; -1 and errno if that fails. */
 int trial_file_open(const struct trial_file *file);
 void trial_manifest_fini(struct trial_manifest *manifest);

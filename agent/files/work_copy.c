@@ -27,6 +27,8 @@ struct work_copy {
     struct work_copies *copies;
     struct ancestors ancestors;
     const char *dir; /* below its ancestors */
+    char *own_top;   /* where it is kept between trials, while it has a trial's place */
+    bool is_away;    /* its files are in that place */
     struct copy_plan plan;
     bool is_used;    /* it was made successfully */
     bool is_made;    /* … and is ready for its attempt */
@@ -152,6 +154,16 @@ void work_copy_list_changes(struct work_copy *copy, struct trial_manifest *manif
         }
     }
     ancestors_list_changes(&copy->ancestors, manifest);
+}
+
+void work_copy_list_changes_so_far(struct work_copy *copy,
+                                   struct trial_manifest *manifest)
+{
+    work_copy_list_changes(copy, manifest);
+    copy->is_checked = false;
+    for (size_t i = 0; i < copy->plan.entries.len; i++) {
+        copy->plan.entries.ptr[i]->is_listed = false;
+    }
 }
 
 static void stamp_entry(const struct work_copy *copy, struct copy_entry *entry)
@@ -331,10 +343,33 @@ start_again(struct work_copy *copy, const struct copy_source *source, struct err
                : err->code;
 }
 
+/* On another file system, the copy has to be made again. */
+static void move_or_remove(struct work_copy *copy, const char *from, const char *to)
+{
+    AUTO_FREE char *parent = mem_strndup(to, (size_t)(text_base_name(to) - to));
+    if (copy->is_used
+        && (fsx_mkdirs(parent, 0777, NULL) != ERR_OK || rename(from, to) != 0)) {
+        IGNORE_ERR(fsx_remove_tree(from, NULL), "it goes with its parent");
+        copy->is_used = false;
+        copy_plan_fini(&copy->plan);
+        copy->plan = (struct copy_plan){ .too_large = NULL };
+    }
+}
+
+void work_copy_return(struct work_copy *copy)
+{
+    move_or_remove(copy, copy->ancestors.top, copy->own_top);
+    copy->is_away = copy->is_made = copy->is_checked = false;
+}
+
 enum err_code work_copy_make(struct work_copy *copy,
                              const struct copy_source *source,
                              struct err *err)
 {
+    if (copy->own_top != NULL) {
+        move_or_remove(copy, copy->own_top, copy->ancestors.top);
+        copy->is_away = true;
+    }
     enum err_code code = copy_plan_update(&copy->plan, source, err);
     if (code == ERR_OK && (code = make_entries(copy, source, err)) != ERR_OK
         && copy->is_used) {
@@ -400,6 +435,19 @@ struct work_copy *work_copy_take(struct work_copies *copies, uint64_t source_id)
     return copy;
 }
 
+static void set_top(struct work_copy *copy, const char *top)
+{
+    ancestors_move(&copy->ancestors, top);
+    copy->dir = copy->ancestors.end;
+    copy->is_made = false;
+}
+
+void work_copy_place(struct work_copy *copy, const char *top)
+{
+    copy->own_top = mem_strdup(copy->ancestors.top);
+    set_top(copy, top);
+}
+
 const char *work_copy_dir(const struct work_copy *copy)
 {
     return copy->dir;
@@ -450,7 +498,11 @@ static void copies_free(struct work_copies *copies)
 void work_copy_release(struct work_copy *copy, bool needs_space)
 {
     struct work_copies *copies = copy->copies;
-    if (copies->users == 0 || (copy->is_used && !needs_space)) {
+    AUTO_FREE char *own_top = mem_take(&copy->own_top);
+    if (own_top != NULL) {
+        set_top(copy, own_top);
+    }
+    if (copies->users == 0 || (copy->is_used && !copy->is_away && !needs_space)) {
         copy->kept_at = clock_mono();
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&copies->kept, copy);

@@ -27,6 +27,8 @@ struct ancestors {
 
 /* `original` is the real path of the project; NULL: there is nothing to link to. */
 void ancestors_init(struct ancestors *ancestors, const char *top, const char *original);
+/* Changes the paths, for a tree that is renamed to `top`. */
+void ancestors_move(struct ancestors *ancestors, const char *top);
 /* Creates the directories, or undoes what an attempt did to them. */
 enum err_code ancestors_make(const struct ancestors *ancestors,
                              struct err *err) MUST_USE;
@@ -78,6 +80,11 @@ void work_copies_close(struct work_copies *copies);
  * `source_id` pass the same source to work_copy_make. */
 struct work_copy *work_copy_take(struct work_copies *copies,
                                  uint64_t source_id) MUST_USE;
+/* Has it made below `top`, which does not exist, so that all attempts of a trial have
+ * the same paths. It stays there when it is released, unless it has been returned. */
+void work_copy_place(struct work_copy *copy, const char *top);
+/* Moves it back for the next trial, or removes it. Any thread. */
+void work_copy_return(struct work_copy *copy);
 /* Absolute; there once the copy is made. */
 const char *work_copy_dir(const struct work_copy *copy);
 /* The real path of the user's directory; NULL if it is not here, or `copy` is NULL. */
@@ -98,6 +105,9 @@ enum err_code work_copy_replace(struct work_copy *copy,
 bool work_copy_is_plainly_unchanged(struct work_copy *copy);
 /* After the attempt: adds what it did to the copy and its parents. Any thread. */
 void work_copy_list_changes(struct work_copy *copy, struct trial_manifest *manifest);
+/* The same while it may still change. */
+void work_copy_list_changes_so_far(struct work_copy *copy,
+                                   struct trial_manifest *manifest);
 /* See copy_plan.too_large. */
 const char *work_copy_too_large(const struct work_copy *copy);
 /* Nothing of the attempt runs any more. With `needs_space`, the copy is not kept. */

@@ -33,7 +33,7 @@ struct proc_stat {
     bool is_srun;
     bool is_fuse;    /* squashfuse, fuse-overlayfs and the like */
     bool is_starter; /* Apptainer's or Singularity's */
-    bool catches_term;
+    uint32_t caught;
     pid_t ppid;
     uint64_t start_ticks;
     uint64_t user_ticks;
@@ -85,7 +85,7 @@ static bool stat_parse(const char *text, struct proc_stat *stat_out)
     at = spaces_skip(at, 4);
     stat_out->start_ticks = digits_take(&at);
     at = spaces_skip(at, 12);
-    stat_out->catches_term = (digits_take(&at) >> (SIGTERM - 1) & 1) != 0;
+    stat_out->caught = (uint32_t)digits_take(&at);
     return true;
 }
 
@@ -131,7 +131,7 @@ static void child_add(struct tree *tree, pid_t pid, pid_t parent)
         .is_child = parent == getpid(),
         .is_srun = stat.is_srun,
         .serves_image = stat.is_fuse && stat_read(parent, &above) && above.is_starter,
-        .catches_term = stat.catches_term,
+        .caught = stat.caught,
         .parent = parent,
         .start_ticks = stat.start_ticks,
         .user_ticks = stat.user_ticks,
@@ -245,8 +245,13 @@ static size_t tree_stop(const struct tree *tree)
 
 void tree_walk(struct tree *tree, struct tree_except except)
 {
+    tree_walk_below(tree, getpid(), except);
+}
+
+void tree_walk_below(struct tree *tree, pid_t root, struct tree_except except)
+{
     tree->n = 0;
-    children_add(tree, getpid(), except);
+    children_add(tree, root, except);
     for (size_t i = 0; i < tree->n; i++) {
         size_t before = tree->n;
         children_add(tree, tree->procs[i].pid, (struct tree_except){ NULL, 0 });
@@ -254,6 +259,25 @@ void tree_walk(struct tree *tree, struct tree_except except)
             tree->n = before;
         }
     }
+}
+
+static bool catches(const struct tree_proc *proc, int signal)
+{
+    return proc != NULL && (proc->caught >> (signal - 1) & 1) != 0;
+}
+
+bool tree_signal_handlers(const struct tree *tree, int signal)
+{
+    bool found = false;
+    for (size_t i = 0; i < tree->n; i++) {
+        const struct tree_proc *proc = &tree->procs[i];
+        if (catches(proc, signal)
+            && !catches(find_proc(tree->procs, i, proc->parent), signal)) {
+            proc_signal(proc, signal);
+            found = true;
+        }
+    }
+    return found;
 }
 
 static bool is_spared(const struct tree_proc *proc)
@@ -271,7 +295,7 @@ static bool is_from_handler(const struct tree *tree,
     while (proc != NULL) {
         const struct tree_proc *parent = find_proc(signalled, n, proc->parent);
         if (parent != NULL) {
-            return parent->catches_term;
+            return catches(parent, SIGTERM);
         }
         proc = find_proc(tree->procs, (size_t)(proc - tree->procs), proc->parent);
     }

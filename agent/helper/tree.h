@@ -18,7 +18,7 @@ struct tree_proc {
     bool is_child;     /* ours to reap, so its pid cannot be reused */
     bool is_srun;      /* Slurm's srun, see srun.h */
     bool serves_image; /* a FUSE server of an Apptainer container */
-    bool catches_term; /* it has a handler for SIGTERM */
+    uint32_t caught;   /* bit n - 1: it has a handler for signal n */
     pid_t parent;
     uint64_t start_ticks; /* since boot, as in /proc/PID/stat */
     uint64_t user_ticks;  /* CPU time, that of children it has waited for included */
@@ -40,6 +40,12 @@ struct tree_except {
 /* Finds all living descendants except those below `except`. Processes that come and go
  * during the walk may be missed. */
 void tree_walk(struct tree *tree, struct tree_except except);
+
+/* The same for the descendants of another process. */
+void tree_walk_below(struct tree *tree, pid_t root, struct tree_except except);
+/* Signals the processes that have a handler, unless their parent has one too: a data
+ * loader's workers inherit it. Returns whether there was any. */
+bool tree_signal_handlers(const struct tree *tree, int signal);
 
 /* SIGTERM to all descendants but srun and the servers of a container's image, which its
  * programs need while they save, each once, then SIGCONT so that stopped ones see it.

@@ -7,6 +7,8 @@
  *   - lists a file outside the copy in the trial's log (writes.h), if there is one;
  *   - and then saves its content below $WINNOW_KEEP, if that is set.
  *
+ * In a trial with checkpoints, it also marks the files that are being written.
+ *
  * It may run in a signal handler, after vfork or inside malloc, so it neither allocates
  * nor locks. Variables are read at each call: a forked trial sets its own. For 64 bits
  * only, where libc's functions have one version and its structures are the kernel's. */
@@ -35,6 +37,7 @@
 #pragma weak dlsym /* before glibc 2.34, only in programs that link libdl */
 extern FILE *libc_fopen(const char *, const char *) __asm__("_IO_fopen")
     __attribute__((weak));
+extern int libc_fclose(FILE *) __asm__("_IO_fclose") __attribute__((weak));
 
 /* Large data is often opened for update and only read, so it is copied only if that
  * takes seconds and a small part of the free space. */
@@ -109,6 +112,20 @@ static const char *below(const char *real, const char *variable, char *buffer)
     }
     size_t len = strlen(buffer);
     return strncmp(real, buffer, len) == 0 && real[len] == '/' ? real + len : NULL;
+}
+
+/* In the checkpoint directory, or among the trial's other files beside it. */
+static bool follows_trial(const char *real, char *buffer)
+{
+    const char *dir = getenv("WINNOW_CHECKPOINT_DIR");
+    if (dir == NULL || !resolve(AT_FDCWD, dir, 0, buffer)) {
+        return false;
+    }
+    size_t len = strlen(buffer);
+    return strncmp(real, buffer, len) == 0
+           && (real[len] == '/'
+               || strncmp(real + len, TRIAL_FILES_SUFFIX "/", sizeof TRIAL_FILES_SUFFIX)
+                      == 0);
 }
 
 /* ---- before a change ---- */
@@ -198,19 +215,46 @@ keep(const char *real, const struct stat *status, enum writes_action action, cha
 
 /* ---- isolation; `status` is of the regular file that `path` leads to ---- */
 
-/* A link that the program has made to another of its files is left alone. */
-static bool
-is_link_to_original(const char *real, const struct stat *status, char *buffer)
+static bool predates_sweep(const struct stat *status)
+{
+    long created_ms =
+        0; /* not by strtol, which needs a newer glibc if built with one */
+    for (const char *at = getenv(SWEEP_TIME_VARIABLE); at != NULL && *at != '\0';
+         at++) {
+        created_ms = created_ms * 10 + (*at - '0');
+    }
+    return status->st_mtim.tv_sec * 1000 + status->st_mtim.tv_nsec / 1000000
+           < created_ms;
+}
+
+static bool is_original(const char *rest, const struct stat *status, char *buffer)
+{
+    struct stat original;
+    return join(buffer, getenv("WINNOW_ORIGINAL"), rest)
+           && sys_stat(AT_FDCWD, buffer, &original, 0)
+           && original.st_ino == status->st_ino && original.st_dev == status->st_dev;
+}
+
+/* A symbolic link that the program has made to another of its files is left alone. So
+ * is an update of a file that it shares with a snapshot: it may have that open already.
+ */
+static bool needs_own_file(const char *real,
+                           const struct stat *status,
+                           bool truncates,
+                           char *buffer)
 {
     struct stat own;
-    struct stat original;
     const char *rest = below(real, "WINNOW_COPY", buffer);
-    return rest != NULL && sys_stat(AT_FDCWD, real, &own, AT_SYMLINK_NOFOLLOW)
-           && (S_ISLNK(own.st_mode) ? join(buffer, getenv("WINNOW_ORIGINAL"), rest)
-                                          && sys_stat(AT_FDCWD, buffer, &original, 0)
-                                          && original.st_ino == status->st_ino
-                                          && original.st_dev == status->st_dev
-                                    : own.st_nlink > 1);
+    if (!sys_stat(AT_FDCWD, real, &own, AT_SYMLINK_NOFOLLOW)) {
+        return false;
+    }
+    bool is_users = rest != NULL && is_original(rest, status, buffer);
+    if (S_ISLNK(own.st_mode) || own.st_nlink == 1) {
+        return is_users;
+    }
+    return follows_trial(real, buffer)
+               ? truncates || is_users || (rest != NULL && predates_sweep(status))
+               : rest != NULL;
 }
 
 /* Returns whether the program now has a file of its own. Updates through a symbolic
@@ -222,10 +266,10 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
     char buffer[PATH_MAX];
     bool truncates = action == WRITES_TRUNCATE;
     status.st_size = truncates ? 0 : status.st_size;
-    bool is_link =
-        (resolve(dir, path, 0, real) && is_link_to_original(real, &status, buffer))
-        || (truncates && resolve(dir, path, O_NOFOLLOW, real)
-            && is_link_to_original(real, &status, buffer));
+    bool is_link = (resolve(dir, path, 0, real)
+                    && needs_own_file(real, &status, truncates, buffer))
+                   || (truncates && resolve(dir, path, O_NOFOLLOW, real)
+                       && needs_own_file(real, &status, truncates, buffer));
     if (!is_link || !is_copied_for_update(real, status.st_size)
         || !copy_beside(real, real, &status, buffer)) {
         return false;
@@ -243,8 +287,7 @@ static bool is_disposable(const char *real, char *buffer)
            || strncmp(real, "/sys/", 5) == 0
            || below(real, "XDG_CACHE_HOME", buffer) != NULL
            || below(real, "WINNOW_COPY", buffer) != NULL
-           || below(real, "WINNOW_TMP", buffer) != NULL
-           || below(real, "WINNOW_CHECKPOINT_DIR", buffer) != NULL;
+           || below(real, "WINNOW_TMP", buffer) != NULL || follows_trial(real, buffer);
 }
 
 static NOINLINE void keep_users_file(int dir,
@@ -271,18 +314,6 @@ static NOINLINE void note_shared_update(int dir, const char *path)
     if (resolve(dir, path, 0, real) && join(note, getenv("WINNOW_TMP"), UPDATED_NOTE)) {
         syscall(SYS_symlinkat, real, AT_FDCWD, note);
     }
-}
-
-static bool predates_sweep(const struct stat *status)
-{
-    long created_ms =
-        0; /* not by strtol, which needs a newer glibc if built with one */
-    for (const char *at = getenv(SWEEP_TIME_VARIABLE); at != NULL && *at != '\0';
-         at++) {
-        created_ms = created_ms * 10 + (*at - '0');
-    }
-    return status->st_mtim.tv_sec * 1000 + status->st_mtim.tv_nsec / 1000000
-           < created_ms;
 }
 
 static void isolate(int dir, const char *path, int flags, enum writes_action action)
@@ -345,7 +376,7 @@ record(int log, int dir, const char *path, int flags, enum writes_action action)
                                 && (!(flags & O_ACCMODE) || access(real, W_OK) == 0)
                           : (flags & O_CREAT) && resolve_missing(dir, path, real);
     if (!changes || below(real, "WINNOW_COPY", buffer) != NULL
-        || below(real, "WINNOW_TMP", buffer) != NULL) {
+        || below(real, "WINNOW_TMP", buffer) != NULL || follows_trial(real, buffer)) {
         return;
     }
     head[0] = (char)(exists || (flags & O_APPEND) ? action : WRITES_TRUNCATE);
@@ -378,7 +409,9 @@ static NOINLINE int open_log(void)
 static void before(int dir, const char *path, int flags, enum writes_action action)
 {
     int error = errno;
-    if (path != NULL && getenv("WINNOW_ORIGINAL") != NULL) {
+    if (path != NULL
+        && (getenv("WINNOW_ORIGINAL") != NULL
+            || getenv("WINNOW_CHECKPOINT_DIR") != NULL)) {
         isolate(dir, path, flags, action);
     }
     int log = path != NULL ? open_log() : -1;
@@ -396,6 +429,57 @@ static void before_open(int dir, const char *path, int flags)
     }
 }
 
+/* ---- files that are being written ---- */
+
+/* By descriptor. A child that closes the ones that it has inherited finishes no file.
+ */
+static pid_t writers[4096];
+
+static bool has_writer_entry(int fd)
+{
+    return fd >= 0 && (size_t)fd < sizeof writers / sizeof *writers;
+}
+
+static NOINLINE void mark_open(int fd)
+{
+    char real[PATH_MAX];
+    char buffer[PATH_MAX];
+    struct stat status;
+    (void)snprintf(buffer, sizeof buffer, "/proc/self/fd/%d", fd);
+    if (sys_stat(fd, "", &status, AT_EMPTY_PATH) && S_ISREG(status.st_mode)
+        && status.st_size == 0 && status.st_nlink == 1
+        && read_link(AT_FDCWD, buffer, real) && follows_trial(real, buffer)
+        && fchmod(fd, status.st_mode | WRITES_OPEN_MODE) == 0) {
+        writers[fd] = getpid();
+    }
+}
+
+static int after_open(int fd, int flags)
+{
+    int error = errno;
+    if ((flags & O_ACCMODE) != O_RDONLY && !(flags & O_APPEND) && has_writer_entry(fd)
+        && getenv("WINNOW_CHECKPOINT_DIR") != NULL) {
+        mark_open(fd);
+    }
+    errno = error;
+    return fd;
+}
+
+static bool is_marked(int fd)
+{
+    return has_writer_entry(fd) && writers[fd] != 0 && writers[fd] == getpid();
+}
+
+static void unmark(int fd)
+{
+    struct stat status;
+    writers[fd] = 0;
+    if (sys_stat(fd, "", &status, AT_EMPTY_PATH) && S_ISREG(status.st_mode)
+        && (status.st_mode & WRITES_OPEN_MODE)) {
+        fchmod(fd, status.st_mode & ~WRITES_OPEN_MODE);
+    }
+}
+
 /* ---- the functions that programs call, with libc's parameter names ---- */
 
 /* Another preloaded library may wrap them too. NULL: the system is called directly. */
@@ -403,6 +487,8 @@ static struct {
     __typeof__(open) *open;
     __typeof__(openat) *openat;
     __typeof__(fopen) *fopen;
+    __typeof__(close) *close;
+    __typeof__(fclose) *fclose;
     __typeof__(rename) *rename;
     __typeof__(renameat) *renameat;
     __typeof__(unlink) *unlink;
@@ -415,6 +501,8 @@ __attribute__((constructor)) static void find_next(void)
         next.open = dlsym(RTLD_NEXT, "open64");
         next.openat = dlsym(RTLD_NEXT, "openat64");
         next.fopen = dlsym(RTLD_NEXT, "fopen64");
+        next.close = dlsym(RTLD_NEXT, "close");
+        next.fclose = dlsym(RTLD_NEXT, "fclose");
         next.rename = dlsym(RTLD_NEXT, "rename");
         next.renameat = dlsym(RTLD_NEXT, "renameat");
         next.unlink = dlsym(RTLD_NEXT, "unlink");
@@ -429,8 +517,9 @@ int open(const char *file, int oflag, ...)
     mode_t mode = (oflag & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
     before_open(AT_FDCWD, file, oflag);
-    return next.open ? next.open(file, oflag, mode)
-                     : sys_open(AT_FDCWD, file, oflag, mode);
+    return after_open(next.open ? next.open(file, oflag, mode)
+                                : sys_open(AT_FDCWD, file, oflag, mode),
+                      oflag);
 }
 
 int openat(int fd, const char *file, int oflag, ...)
@@ -440,8 +529,9 @@ int openat(int fd, const char *file, int oflag, ...)
     mode_t mode = (oflag & (O_CREAT | O_TMPFILE)) ? va_arg(rest, mode_t) : 0;
     va_end(rest);
     before_open(fd, file, oflag);
-    return next.openat ? next.openat(fd, file, oflag, mode)
-                       : sys_open(fd, file, oflag, mode);
+    return after_open(next.openat ? next.openat(fd, file, oflag, mode)
+                                  : sys_open(fd, file, oflag, mode),
+                      oflag);
 }
 
 int creat(const char *file, mode_t mode)
@@ -457,7 +547,31 @@ FILE *fopen(const char *filename, const char *modes)
     } else if (strchr(modes, '+') != NULL) {
         before_open(AT_FDCWD, filename, O_RDWR);
     }
-    return (next.fopen ? next.fopen : libc_fopen)(filename, modes);
+    FILE *stream = (next.fopen ? next.fopen : libc_fopen)(filename, modes);
+    if (stream != NULL && modes[0] == 'w') {
+        after_open(fileno(stream), O_WRONLY);
+    }
+    return stream;
+}
+
+int close(int fd)
+{
+    if (is_marked(fd)) {
+        unmark(fd);
+    }
+    return next.close ? next.close(fd) : (int)syscall(SYS_close, fd);
+}
+
+int fclose(FILE *stream)
+{
+    int error = errno;
+    int fd = fileno(stream);
+    errno = error;
+    int flushed = is_marked(fd) ? fflush(stream) : 0;
+    if (is_marked(fd) && flushed == 0) {
+        unmark(fd);
+    }
+    return (next.fclose ? next.fclose : libc_fclose)(stream) | flushed;
 }
 
 /* Its later removal must not look like that of a user's file. */
@@ -467,7 +581,7 @@ static int make_temporary(char *path, int suffix_len, int flags)
     if (fd >= 0) {
         before(AT_FDCWD, path, 0, WRITES_TEMPORARY);
     }
-    return fd;
+    return after_open(fd, O_RDWR);
 }
 
 int mkstemp(char *template)

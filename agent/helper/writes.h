@@ -31,4 +31,9 @@ enum writes_action {
 /* The same for a linked file that it opened for update without getting a copy. */
 #define UPDATED_NOTE "/.updated"
 
+/* The sticky bit, which means nothing on a file. A file that follows its trial has it
+ * from being created or truncated until it is closed, so it shows a half-written one,
+ * also after a crash and on another machine. */
+#define WRITES_OPEN_MODE 01000U
+
 #endif

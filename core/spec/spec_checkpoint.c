@@ -3,9 +3,8 @@
  * resume. */
 #include "core/spec/spec_sections.h"
 
-#include <signal.h>
-
 #include "base/glob.h"
+#include "core/spec/save_signals.h"
 
 static void read_checkpoint_path(struct spec_item item, struct run_options *run)
 {
@@ -121,19 +120,18 @@ void spec_print_resume_from(const struct sweep_spec *spec, struct strbuf *out)
     }
 }
 
-static const char *const signal_names[] = { "SIGUSR1", "SIGUSR2", "SIGHUP", "SIGINT" };
-static const int signal_numbers[] = { SIGUSR1, SIGUSR2, SIGHUP, SIGINT };
+#define SIGNAL_NAME(name) #name,
+static const char *const signal_names[] = { SAVE_SIGNALS(SIGNAL_NAME) };
 
 void spec_read_save_signal(struct spec_item item, struct sweep_spec *spec)
 {
     size_t index = spec_word(item, signal_names, ARRAY_LEN(signal_names), 0);
-    spec->run.save_signal = is_usable(item, spec) ? signal_numbers[index] : 0;
+    spec->run.save_signal = is_usable(item, spec) ? (int)index + 1 : 0;
 }
 
 void spec_print_save_signal(const struct sweep_spec *spec, struct strbuf *out)
 {
-    for (size_t i = 0; i < ARRAY_LEN(signal_numbers); i++) {
-        strbuf_adds(out,
-                    spec->run.save_signal == signal_numbers[i] ? signal_names[i] : "");
+    if (spec->run.save_signal > 0) {
+        strbuf_adds(out, signal_names[spec->run.save_signal - 1]);
     }
 }

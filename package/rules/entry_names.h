@@ -9,6 +9,11 @@
 #include <stdbool.h>
 #include <string.h>
 
+/* After a trial's checkpoint directory: its other files (agent/files/trial_saves.h),
+ * and one that is always among them. */
+#define TRIAL_FILES_SUFFIX ".files"
+#define TRIAL_FILES_MARK   "failures"
+
 /* What holds for one kind also holds for the later ones. */
 enum name_kind {
     NAME_ORDINARY,

@@ -354,8 +354,8 @@ signal_proc(struct sim *sim, const struct node *node, const struct agent_effect 
     }
     if (effect->kind == AGENT_FX_TERM) {
         TRACE(sim, "agent %llu: TERM to %llx", node->index, key_pack(proc->key));
-        oracle_term(sim, proc, effect->as.grace_ms);
-        proc_term(sim, proc, effect->as.grace_ms);
+        oracle_term(sim, proc, effect->as.term.grace_ms);
+        proc_term(sim, proc, effect->as.term.grace_ms);
     } else {
         TRACE(sim, "agent %llu: KILL to %llx", node->index, key_pack(proc->key));
         proc_kill(sim, proc);

@@ -222,7 +222,7 @@ static void test_stop_is_one_term_and_a_late_kill(void **state)
     rig_sleep(&rig, AGENT_STARTED_LINGER_MS);
     rig_ack(&rig, 1, 0, 1);
     rig_stop(&rig, 1, 0, STOP_PRUNED);
-    assert_int_equal(rig_get(&rig, AGENT_FX_TERM)->as.grace_ms, 10000);
+    assert_int_equal(rig_get(&rig, AGENT_FX_TERM)->as.term.grace_ms, 10000);
     rig_stop(&rig, 1, 0, STOP_CANCELLED); /* the first reason stays */
     assert_int_equal(rig.fx.items.len, 0);
     rig_sleep(&rig, 10000);

@@ -72,7 +72,7 @@ static void a_poor_attempt_is_stopped_and_its_end_says_why(void **state)
     assert_false(is_stopped(&rig));
     loss_at(&rig, serial, 3, 0.6);
     assert_true(is_stopped(&rig));
-    assert_int_equal(rig_get(&rig, AGENT_FX_TERM)->as.grace_ms, 10000);
+    assert_int_equal(rig_get(&rig, AGENT_FX_TERM)->as.term.grace_ms, 10000);
     rig_exit_termed(&rig, serial);
     const struct report *report = rig_report(&rig);
     assert_true(report->judged);

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* save_plan.c – tells saves from logs, and complete saves from running ones. */
+#include "agent/files/save_plan.h"
+
+#include "base/glob.h"
+#include "core/work_files.h"
+#include "package/rules/entry_names.h"
+#include "package/rules/file_rules.h"
+
+/* A program that never pauses gets a snapshot this often, between two of its files. */
+#define UNSAVED_MS_MAX 3000
+/* An open file that grows by less in this time is not being saved. */
+#define SAVE_BYTES_MIN ((uint64_t)256 * 1024)
+#define STALLED_MS_MAX 10000
+
+bool path_is_log(const char *path)
+{
+    const char *name = text_base_name(path);
+    enum file_role role = file_role_of(name, false);
+    return role == ROLE_LOG || role == ROLE_DATABASE
+           || glob_match_any(
+               "*.csv *.tsv *.jsonl *.wandb *.tfevents.* .nfs* log *log*.txt", name)
+           || (role != ROLE_MODEL && path_kind_of(path) == NAME_SHARED);
+}
+
+bool path_is_model(const char *path)
+{
+    const char *name = text_base_name(path);
+    return file_role_of(name, false) == ROLE_MODEL
+           || glob_match_any("*.pt *.pth *.pth.tar", name);
+}
+
+bool trial_file_is_state(const struct trial_file *file)
+{
+    return file->content != NULL && file->change != FILE_UPDATED && !file->is_in_cache
+           && !path_is_log(file->name);
+}
+
+struct save_summary save_summary_of(const struct trial_manifest *manifest)
+{
+    struct save_summary summary = { .digest = 0 };
+    for (size_t i = 0; i < manifest->files.len; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        if (!trial_file_is_state(file)) {
+            continue;
+        }
+        const uint64_t facts[] = { str_hash64(str_from(file->name)), file->place,
+                                   file->size, (uint64_t)file->modified.tv_sec,
+                                   (uint64_t)file->modified.tv_nsec };
+        uint64_t digest = str_hash64(str_from_n((const char *)facts, sizeof facts));
+        summary.digest += digest;
+        summary.models +=
+            file->size >= STAGED_BYTES_MIN || path_is_model(file->name) ? digest : 0;
+        summary.is_writing |= file->is_open;
+        summary.open_bytes += file->is_open ? file->size : 0;
+    }
+    return summary;
+}
+
+/* ---- the latest checkpoint ---- */
+
+static bool ends_with_pattern(const char *path, const char *pattern)
+{
+    bool found = glob_match(str_from(pattern), str_from(path));
+    for (const char *at = strchr(path, '/'); at != NULL && !found;
+         at = strchr(at + 1, '/')) {
+        found = glob_match(str_from(pattern), str_from(at + 1));
+    }
+    return found;
+}
+
+/* 0: it is none. The best model is often saved later, and without the optimizer. */
+static int checkpoint_rank(const struct trial_file *file)
+{
+    const char *name = text_base_name(file->name);
+    if (!trial_file_is_state(file) || !path_is_model(name)
+        || glob_match_any(".* *.tmp *.new *.part *.txt *.png", name)) {
+        return 0;
+    }
+    return strstr(name, "best") != NULL                                  ? 1
+           : glob_match_any("*last* *latest* *checkpoint* *ckpt*", name) ? 3
+                                                                         : 2;
+}
+
+/* Within one tick of the clock, step-10 follows step-9. */
+static bool is_newer(const struct trial_file *a, const struct trial_file *b)
+{
+    int order = trial_file_compare_times(a, b);
+    if (order != 0) {
+        return order > 0;
+    }
+    return strlen(a->name) != strlen(b->name) ? strlen(a->name) > strlen(b->name)
+                                              : strcmp(a->name, b->name) > 0;
+}
+
+const struct trial_file *latest_checkpoint(const struct trial_manifest *manifest,
+                                           const char *pattern)
+{
+    const struct trial_file *latest = NULL;
+    int best = 0;
+    for (size_t i = 0; i < manifest->files.len; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        int rank = pattern == NULL ? checkpoint_rank(file)
+                                   : file->change != FILE_REMOVED
+                                         && ends_with_pattern(file->name, pattern);
+        if (rank > best || (rank == best && latest != NULL && is_newer(file, latest))) {
+            latest = file;
+            best = rank;
+        }
+    }
+    return latest;
+}
+
+/* ---- watching ---- */
+
+/* Compares with `*before`, which it then updates. */
+static bool has_moved(uint64_t *before, uint64_t now)
+{
+    bool moved = (now > *before ? now - *before : *before - now) >= SAVE_BYTES_MIN;
+    *before = moved ? now : *before;
+    return moved;
+}
+
+enum save_action
+save_watch_step(struct save_watch *watch, struct save_summary now, int64_t elapsed_ms)
+{
+    bool has_paused = now.digest == watch->seen.digest;
+    bool is_stalled = !has_moved(&watch->stalled_bytes, now.open_bytes)
+                      && now.is_writing && watch->seen.is_writing;
+    watch->stalled_ms = is_stalled ? watch->stalled_ms + elapsed_ms : 0;
+    watch->seen = now;
+    if (now.is_writing) {
+        return watch->stalled_ms >= STALLED_MS_MAX ? SAVE_IGNORE_OPEN : SAVE_WAIT;
+    }
+    watch->unsaved_ms += elapsed_ms;
+    if (now.digest != watch->saved && !has_paused
+        && watch->unsaved_ms < UNSAVED_MS_MAX) {
+        return SAVE_WAIT;
+    }
+    watch->unsaved_ms = 0;
+    return now.digest != watch->saved ? SAVE_SNAPSHOT : SAVE_WAIT;
+}
+
+bool pause_watch_step(struct pause_watch *watch,
+                      struct open_files now,
+                      int64_t elapsed_ms)
+{
+    bool is_growing = has_moved(&watch->bytes, now.bytes);
+    watch->stalled_ms =
+        is_growing || !now.has_model ? 0 : watch->stalled_ms + elapsed_ms;
+    bool is_saving =
+        is_growing || (now.has_model && watch->stalled_ms < STALLED_MS_MAX);
+    watch->paused_ms = is_saving ? 0 : watch->paused_ms + elapsed_ms;
+    watch->has_saved |= is_saving;
+    return is_saving;
+}

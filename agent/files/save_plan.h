@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* save_plan.h – what a trial's files show about its checkpoints, and when to act. Pure.
+ *
+ * No snapshot is due while a file is half written, and no stop while one is growing.
+ * Logs are written all the time, so they delay neither. */
+#ifndef AGENT_FILES_SAVE_PLAN_H
+#define AGENT_FILES_SAVE_PLAN_H
+
+#include "agent/files/trial_manifest.h"
+
+/* Both by the path below the trial's directory, or by the name alone. */
+bool path_is_log(const char *path);
+bool path_is_model(const char *path);
+
+/* Of a manifest's files, without logs. */
+struct save_summary {
+    uint64_t digest; /* of names, sizes and times; 0: there are none */
+    uint64_t models; /* the same of large files and those named like a model */
+    bool is_writing;
+    uint64_t open_bytes;
+};
+
+bool trial_file_is_state(const struct trial_file *file);
+struct save_summary save_summary_of(const struct trial_manifest *manifest);
+
+/* The newest entry whose path ends with the pattern. Without one, the newest of the
+ * files that look most like a checkpoint. NULL: there is none. */
+const struct trial_file *latest_checkpoint(const struct trial_manifest *manifest,
+                                           const char *pattern);
+
+/* ---- snapshots of a running attempt ---- */
+
+struct save_watch {
+    uint64_t saved; /* the digest of the last snapshot; the caller sets it */
+    struct save_summary seen;
+    int64_t unsaved_ms, stalled_ms;
+    uint64_t stalled_bytes;
+};
+
+enum save_action {
+    SAVE_WAIT,
+    SAVE_SNAPSHOT,
+    SAVE_IGNORE_OPEN /* the open files grow too slowly to be a save */
+};
+
+enum save_action
+save_watch_step(struct save_watch *watch, struct save_summary now, int64_t elapsed_ms);
+
+/* ---- stopping between two saves ---- */
+
+/* The files that an attempt's processes have open for writing, without logs. */
+struct open_files {
+    uint64_t bytes;
+    bool has_model;
+};
+
+/* Starts zeroed. */
+struct pause_watch {
+    uint64_t bytes;
+    int64_t stalled_ms;
+    int64_t paused_ms; /* since it last saved */
+    bool has_saved;
+};
+
+/* Returns whether the program is saving. */
+bool pause_watch_step(struct pause_watch *watch,
+                      struct open_files now,
+                      int64_t elapsed_ms);
+
+#endif

@@ -1,0 +1,306 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* snapshot.c – links and copies a trial's files into a snapshot and back. */
+#include "agent/files/snapshot.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "agent/files/save_plan.h"
+#include "agent/files/work_copy.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "core/work_files.h"
+
+/* In a snapshot, for a given file that the trial has removed, and for "..". */
+#define REMOVED_SUFFIX ".winnow-removed"
+#define PARENT_NAME    ".winnow-parent"
+/* Programs find their latest checkpoint by its ctime, which cannot be set. So the
+ * newest entries are dated in different ticks of the clock. */
+#define ORDERED_MAX 32
+#define TICK_MS     10
+
+static const char *const place_names[PLACE_OUTSIDE] = { [PLACE_ARTIFACTS] = "artifacts",
+                                                        [PLACE_PROJECT] = "project",
+                                                        [PLACE_CHECKPOINT] =
+                                                            "checkpoint" };
+
+static char *replace_parents(const char *name, const char *from, const char *to)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX / 2);
+    for (; text_has_head(name, from, '/'); name += strlen(from) + 1) {
+        strbuf_addf(&text, "%s/", to);
+    }
+    strbuf_adds(&text, strcmp(name, from) == 0 ? to : name);
+    return strbuf_take(&text);
+}
+
+static char *saved_path(const char *dir, const struct trial_file *file)
+{
+    AUTO_FREE char *name = replace_parents(file->name, "..", PARENT_NAME);
+    return mem_printf("%s/%s/%s%s", dir, place_names[file->place], name,
+                      file->change == FILE_REMOVED ? REMOVED_SUFFIX : "");
+}
+
+static bool is_large(const struct trial_file *file)
+{
+    return !file->is_link && file->size >= STAGED_BYTES_MIN;
+}
+
+static void set_date(const char *path, const struct trial_file *file)
+{
+    const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, file->modified };
+    IGNORE_ERR(utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW),
+               "then it looks new");
+}
+
+static enum err_code
+copy_dated(const struct trial_file *file, const char *to, struct err *err)
+{
+    char target[PATH_BYTES_MAX + 1] = "";
+    if (file->is_link
+        && (readlink(file->path, target, sizeof target - 1) < 0
+            || symlink(target, to) != 0)) {
+        return err_set_errno(err, errno, "cannot copy the link '%s'", file->path);
+    }
+    enum err_code code = file->is_link ? ERR_OK : fsx_copy_file(file->path, to, err);
+    set_date(to, file);
+    return code;
+}
+
+/* ---- taking ---- */
+
+static bool is_as_listed(const char *path, const struct trial_file *file)
+{
+    struct stat now;
+    return lstat(path, &now) == 0 && (uint64_t)now.st_size == file->size
+           && timespec_is_same(now.st_mtim, file->modified);
+}
+
+/* Nothing is written through a link that has replaced a directory. */
+static bool is_saved(const struct trial_manifest *manifest,
+                     const struct trial_file *file)
+{
+    AUTO_FREE char *parent = mem_strdup(file->path);
+    for (char *end = strrchr(parent, '/'); end != NULL; end = strrchr(parent, '/')) {
+        *end = '\0';
+        const struct trial_file *above = manifest_find(manifest, file->place, parent);
+        if (above != NULL && !above->is_directory) {
+            return false;
+        }
+    }
+    return file->change != FILE_UPDATED && !file->is_in_cache && file->name[0] != '\0'
+           && (file->content != NULL || file->is_link || file->is_directory
+               || file->change == FILE_REMOVED);
+}
+
+static enum err_code save_content(const struct snapshot_source *source,
+                                  const struct trial_file *file,
+                                  const char *to,
+                                  struct err *err)
+{
+    AUTO_FREE char *earlier = source->earlier != NULL && !file->is_link
+                                  ? saved_path(source->earlier, file)
+                                  : NULL;
+    if (is_large(file) ? link(file->path, to) == 0
+                       : earlier != NULL && is_as_listed(earlier, file)
+                             && link(earlier, to) == 0) {
+        return ERR_OK;
+    }
+    return is_large(file) && !source->may_copy
+               ? err_set_errno(err, errno, "cannot link to '%s'", file->path)
+               : copy_dated(file, to, err);
+}
+
+static enum err_code save_file(const char *dir,
+                               const struct snapshot_source *source,
+                               const struct trial_file *file,
+                               struct err *err)
+{
+    AUTO_FREE char *to = saved_path(dir, file);
+    AUTO_FREE char *parent = mem_strndup(
+        to, file->is_directory ? strlen(to) : (size_t)(text_base_name(to) - to));
+    enum err_code code = fsx_is_dir(parent) ? ERR_OK : fsx_mkdirs(parent, 0777, err);
+    if (code != ERR_OK || file->is_directory) {
+        return code;
+    }
+    code = file->change == FILE_REMOVED ? overlay_write(to, STR_LIT(""), err)
+                                        : save_content(source, file, to, err);
+    /* A save that began just before the link is writing to the snapshot's file too. */
+    if (code == ERR_OK && source->is_running && !file->is_link
+        && trial_file_is_state(file) && !is_as_listed(file->path, file)) {
+        return err_set(err, ERR_AGAIN, "'%s' is being written", file->path);
+    }
+    return code;
+}
+
+enum err_code
+snapshot_take(const char *dir, struct snapshot_source source, struct err *err)
+{
+    const struct trial_manifest *manifest = source.manifest;
+    AUTO_FREE char *part = mem_printf("%s.part", dir);
+    enum err_code code = fsx_remove_tree(part, err);
+    code = code == ERR_OK ? fsx_mkdirs(part, 0777, err) : code;
+    for (size_t i = 0; code == ERR_OK && i < manifest->files.len; i++) {
+        if (is_saved(manifest, manifest->files.ptr[i])) {
+            code = save_file(part, &source, manifest->files.ptr[i], err);
+        }
+    }
+    for (size_t i = 0; code == ERR_OK && i < manifest->files.len; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        if (file->is_directory && is_saved(manifest, file)) {
+            AUTO_FREE char *path = saved_path(part, file);
+            set_date(path, file);
+        }
+    }
+    if (code == ERR_OK && rename(part, dir) != 0) {
+        code = err_set_errno(err, errno, "cannot create '%s'", dir);
+    }
+    IGNORE_ERR(code != ERR_OK && fsx_remove_tree(part, NULL), "it only takes space");
+    return code;
+}
+
+/* ---- reading ---- */
+
+struct trial_manifest snapshot_list(const char *dir)
+{
+    struct trial_manifest manifest = { .lists_directories = true };
+    for (enum file_place place = 0; place < PLACE_OUTSIDE; place++) {
+        AUTO_FREE char *top = fsx_path_join(dir, place_names[place]);
+        manifest_add_tree(
+            &manifest, (struct file_search){ place, FILE_CREATED, top, .root = dir });
+    }
+    for (size_t i = 0; i < manifest.files.len; i++) {
+        struct trial_file *file = manifest.files.ptr[i];
+        AUTO_FREE char *saved = mem_take(&file->name);
+        if (str_ends(str_from(saved), STR_LIT(REMOVED_SUFFIX))) {
+            saved[strlen(saved) - strlen(REMOVED_SUFFIX)] = '\0';
+            file->change = FILE_REMOVED;
+            mem_free(mem_take(&file->content));
+        }
+        file->name = replace_parents(saved, PARENT_NAME, "..");
+    }
+    return manifest;
+}
+
+void snapshot_sync(const char *dir)
+{
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = snapshot_list(dir);
+    for (size_t i = 0; i < manifest.files.len; i++) {
+        const struct trial_file *file = manifest.files.ptr[i];
+        if (trial_file_is_state(file)) {
+            AUTO_FD int fd = trial_file_open(file);
+            IGNORE_ERR(fd >= 0 && fdatasync(fd) != 0,
+                       "the program's own save was no safer");
+        }
+    }
+}
+
+void snapshot_count_links(const char *dir, struct map_u64 *links)
+{
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = snapshot_list(dir);
+    for (size_t i = 0; i < manifest.files.len; i++) {
+        struct stat status;
+        if (is_large(manifest.files.ptr[i])
+            && lstat(manifest.files.ptr[i]->path, &status) == 0) {
+            size_t *count = map_u64_get(links, status.st_ino);
+            count = count != NULL ? count : mem_alloc(sizeof *count);
+            ++*count;
+            map_u64_set(links, status.st_ino, count);
+        }
+    }
+}
+
+bool snapshot_file_is_shared(const struct trial_file *file,
+                             const struct map_u64 *links,
+                             size_t own)
+{
+    struct stat status;
+    if (!file->has_other_names || stat(file->path, &status) != 0) {
+        return file->has_other_names;
+    }
+    const size_t *count = map_u64_get(links, status.st_ino);
+    return status.st_nlink > own + (count != NULL ? *count : 0);
+}
+
+enum err_code snapshot_unshare(const struct trial_manifest *manifest,
+                               const struct map_u64 *links,
+                               struct err *err)
+{
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; code == ERR_OK && i < manifest->files.len; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        if (is_large(file) && snapshot_file_is_shared(file, links, 1)) {
+            AUTO_FREE char *copy = mem_printf("%s.copy", file->root);
+            unlink(copy);
+            code = copy_dated(file, copy, err);
+            if (code == ERR_OK && rename(copy, file->path) != 0) {
+                code = err_set_errno(err, errno, "cannot replace '%s'", file->path);
+            }
+            unlink(copy);
+        }
+    }
+    return code;
+}
+
+/* ---- restoring ---- */
+
+static enum err_code restore_file(const struct trial_file *file,
+                                  const char *to,
+                                  const struct map_u64 *links,
+                                  struct err *err)
+{
+    struct stat status;
+    if (file->is_directory && lstat(to, &status) == 0 && S_ISDIR(status.st_mode)) {
+        return ERR_OK;
+    }
+    enum err_code code = fsx_remove_tree(to, err);
+    if (code != ERR_OK || file->change == FILE_REMOVED) {
+        return code;
+    }
+    if (file->is_directory) {
+        return fsx_mkdirs(to, 0777, err);
+    }
+    return is_large(file) && !snapshot_file_is_shared(file, links, 0)
+                   && link(file->path, to) == 0
+               ? ERR_OK
+               : copy_dated(file, to, err);
+}
+
+static int oldest_first(const void *a, const void *b)
+{
+    return trial_file_compare_times(a, b);
+}
+
+/* Parents are listed first, so nothing is removed or written through a link. */
+enum err_code snapshot_restore(const struct trial_manifest *listed,
+                               enum file_place place,
+                               const char *to,
+                               const struct map_u64 *links,
+                               struct err *err)
+{
+    AUTO_VEC VEC(struct trial_file) dated = { 0 };
+    for (size_t i = 0; i < listed->files.len; i++) {
+        const struct trial_file *file = listed->files.ptr[i];
+        AUTO_FREE char *path = fsx_path_join(to, file->name);
+        if (file->place == place && restore_file(file, path, links, err) != ERR_OK) {
+            return err->code;
+        }
+        if (file->place == place && (file->is_directory || path_is_model(file->name))) {
+            vec_push(&dated, *file);
+        }
+    }
+    if (dated.len > 0) {
+        qsort(dated.ptr, dated.len, sizeof *dated.ptr, oldest_first);
+    }
+    for (size_t i = 0; i < dated.len; i++) {
+        AUTO_FREE char *path = fsx_path_join(to, dated.ptr[i].name);
+        if (i > 0 && dated.len - i <= ORDERED_MAX) {
+            clock_sleep_ms(TICK_MS);
+        }
+        set_date(path, &dated.ptr[i]);
+    }
+    return ERR_OK;
+}

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_saves.h – the files that follow a trial from one attempt to the next. They are
+ * beside its checkpoint directory, in TRIAL.files/:
+ *
+ *   project/, artifacts/   the running attempt's working copy and $WINNOW_ARTIFACTS
+ *   running-ATTEMPT        says that those are newer than any snapshot
+ *   save-N/                snapshots (snapshot.h), the newest with the highest number
+ *   failures               one byte for each attempt in a row that could not start
+ *
+ * A snapshot is removed only once the program has trained on from a later one, or from
+ * scratch. Between attempts, the checkpoint directory matches the one to resume from.
+ * Blocking; any thread, one at a time. */
+#ifndef AGENT_FILES_TRIAL_SAVES_H
+#define AGENT_FILES_TRIAL_SAVES_H
+
+#include "agent/files/save_plan.h"
+#include "agent/files/work_copy.h"
+
+struct trial_saves {
+    char *dir, *checkpoint_dir, *artifacts_dir, *project_top, *marker;
+    struct work_copy *copy; /* borrowed; NULL: the trial has none */
+    VEC(uint64_t) numbers;  /* of the snapshots, ascending */
+    uint64_t inherited;     /* the last of them that an earlier attempt took */
+    uint64_t trusted;       /* to resume from, or to fall back on; 0: none */
+    size_t failures;
+    struct save_watch watch;
+    uint64_t first_models; /* as in save_summary, when the attempt began */
+    bool has_trained;    /* the attempt has reported its objective, or saved a model */
+    bool was_cut;        /* the last attempt ended in the middle of a save */
+    bool has_checkpoint; /* of any kind, to resume from */
+    char *latest;        /* its name in `latest_place`; NULL: it is not known */
+    enum file_place latest_place;
+};
+
+/* Touches no file. */
+void trial_saves_init(struct trial_saves *saves,
+                      const char *checkpoint_dir,
+                      uint32_t attempt);
+void trial_saves_fini(struct trial_saves *saves);
+
+/* Takes over from earlier attempts, also one whose agent has died, and chooses the
+ * snapshot to resume from. `pattern` is for latest_checkpoint. */
+enum err_code trial_saves_recover(struct trial_saves *saves,
+                                  const char *pattern,
+                                  struct err *err) MUST_USE;
+/* Once the copy is made, and the clock has ticked. Restores the snapshot if it
+ * `resumes`. */
+enum err_code
+trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err) MUST_USE;
+/* False once a later attempt has taken the directory. */
+bool trial_saves_are_own(const struct trial_saves *saves);
+
+/* While the program runs. Returns whether it took a snapshot. */
+bool trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms);
+/* The program has reported its objective since, so that was not within a save. */
+void trial_saves_confirm(struct trial_saves *saves);
+
+enum saves_end {
+    SAVES_EXITED, /* by itself and successfully, so open files are complete */
+    SAVES_STOPPED,
+    SAVES_FAILED, /* perhaps because of the files that it was given */
+    SAVES_DISCARDED
+};
+
+/* After the exit. Returns whether the attempt's directories may be emptied. */
+bool trial_saves_end(struct trial_saves *saves, enum saves_end end);
+/* So that names in snapshots do not keep files from being moved into the store. */
+void trial_saves_discount_links(const struct trial_saves *saves,
+                                struct trial_manifest *manifest);
+
+#endif

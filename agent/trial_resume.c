@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_resume.c – connects an attempt to the files that follow its trial. */
+#include "agent/internal.h"
+
+#include <signal.h>
+
+#include "agent/agent_internal.h"
+#include "agent/files/trial_saves.h"
+#include "base/sys/clock.h"
+#include "base/sys/dir.h"
+#include "base/sys/fsx.h"
+#include "base/sys/network_fs.h"
+#include "core/spec/spec_config.h"
+
+/* Looking for saves takes at most this part of one CPU. */
+#define POLL_CPU_PARTS 100
+#define POLL_MS_MAX    60000
+/* There, asking for a file's size makes its writer wait for the server. */
+#define NETWORK_POLL_MS 1000
+
+struct trial_resume {
+    struct trial *trial;
+    struct trial_saves saves; /* belongs to the thread pool while `is_polling` */
+    void (*on_open)(struct trial *trial);
+    char *latest_path;
+    uint64_t first_digest, first_top_digest; /* of the checkpoint directory */
+    bool uses_checkpoint_dir;                /* it had entries at the start */
+    bool has_started_over;
+    bool is_settled; /* see trial_saves_end */
+
+    uv_work_t poll;
+    bool is_polling, has_reported, has_new_snapshot;
+    struct mono polled_at;
+    int64_t elapsed_ms, pause_ms;
+    uint64_t reports_at_snapshot;
+    uint64_t digest_at_objective; /* of the files, when it first reported that */
+    struct save_summary seen;
+};
+
+/* To the attempt's log, and to the user. */
+static void report_restart(struct trial *trial, const char *what)
+{
+    AUTO_FREE char *text =
+        mem_printf("trial %u %s", run_of_number(trial->key.trial).trial, what);
+    agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
+    artifacts_warn(trial, str_from(text));
+}
+
+/* ---- the start ---- */
+
+static void recover_run(uv_work_t *work)
+{
+    struct trial *trial = container_of(work, struct trial, copy);
+    struct trial_resume *self = trial->resume;
+    IGNORE_ERR(trial_saves_recover(&self->saves, trial->sweep->spec->run.resume_from,
+                                   &trial->copy_err),
+               "on_open reads it");
+    self->uses_checkpoint_dir = dir_has_entries(trial->checkpoint_dir);
+    self->first_digest =
+        checkpoint_digest(trial->checkpoint_dir, &self->first_top_digest);
+}
+
+static bool needs_latest(const struct sweep_spec *spec)
+{
+    return spec->run.resume_from != NULL
+           || spec_uses(spec, PLACEHOLDER_LATEST_CHECKPOINT)
+           || (spec->run.resume != NULL
+               && command_uses(spec->run.resume, PLACEHOLDER_LATEST_CHECKPOINT));
+}
+
+static void decide_start(struct trial *trial)
+{
+    const struct trial_saves *saves = &trial->resume->saves;
+    bool lacks_latest = needs_latest(trial->sweep->spec) && saves->latest == NULL;
+    trial->resumed =
+        trial->resume->uses_checkpoint_dir || (saves->has_checkpoint && !lacks_latest);
+    if (saves->was_cut) {
+        artifacts_warn(
+            trial, STR_LIT("the last attempt ended during a save, which is discarded"));
+    }
+    if (saves->has_checkpoint && lacks_latest) {
+        artifacts_warn(trial, STR_LIT("found no checkpoint among the trial's files; if "
+                                      "it had saved one, name it in run.resume_from"));
+    }
+    if (saves->failures > 0 && !trial->resumed) {
+        report_restart(trial, "failed each time that it was given its earlier files, "
+                              "and starts without them");
+    }
+}
+
+static void recover_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = trial_work_done(work);
+    if (trial != NULL) {
+        decide_start(trial);
+        trial->resume->on_open(trial);
+    }
+}
+
+void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
+{
+    struct checkpoint checkpoint = { 0 };
+    if (trial->sweep->spec->run.checkpoint == CHECKPOINT_NONE
+        || trial_data_take_checkpoint(trial, trial->start.fresh, &checkpoint,
+                                      &trial->copy_err)
+               != ERR_OK) {
+        done(trial);
+        return;
+    }
+    mem_free(trial->checkpoint_dir); /* of a start that found no space */
+    trial->checkpoint_dir = checkpoint.dir;
+    trial->is_in_home = checkpoint.is_in_home;
+    trial->resume = mem_alloc(sizeof *trial->resume);
+    *trial->resume = (struct trial_resume){ .trial = trial, .on_open = done };
+    trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt);
+    if (!checkpoint.is_used) {
+        checkpoint_save_state(checkpoint.dir, NULL);
+        done(trial);
+        return;
+    }
+    trial->copying = true;
+    int rc = uv_queue_work(trial->agent->loop, &trial->copy, recover_run, recover_done);
+    ASSERT(rc == 0);
+}
+
+void trial_resume_place_copy(struct trial *trial)
+{
+    if (trial->resume != NULL) {
+        trial->resume->saves.copy = trial->project;
+        work_copy_place(trial->project, trial->resume->saves.project_top);
+    }
+}
+
+const char *trial_artifacts_dir(const struct trial *trial)
+{
+    /* An observer looks for them in the scratch directory. */
+    return trial->resume != NULL && trial->agent->observer == NULL
+               ? trial->resume->saves.artifacts_dir
+               : trial->scratch->artifacts_dir;
+}
+
+void trial_resume_add_words(struct trial *trial, struct trial_words *words)
+{
+    struct trial_resume *self = trial->resume;
+    if (self == NULL || !trial->resumed) {
+        return;
+    }
+    const char *const roots[PLACE_NR] = { [PLACE_ARTIFACTS] = words->artifacts_dir,
+                                          [PLACE_PROJECT] = words->project_root,
+                                          [PLACE_CHECKPOINT] = words->checkpoint_dir };
+    if (self->saves.latest != NULL) {
+        self->latest_path =
+            fsx_path_join(roots[self->saves.latest_place], self->saves.latest);
+    }
+    words->resume = self->uses_checkpoint_dir;
+    words->latest_checkpoint = self->latest_path;
+    words->adds_resume_args = self->latest_path != NULL || !needs_latest(words->spec);
+}
+
+enum err_code trial_resume_restore(struct trial *trial, struct err *err)
+{
+    struct trial_resume *self = trial->resume;
+    enum err_code code = trial_saves_begin(&self->saves, trial->resumed, err);
+    self->seen = self->saves.watch.seen;
+    self->digest_at_objective = self->seen.digest;
+    self->polled_at = clock_mono();
+    return code;
+}
+
+/* ---- while the program runs ---- */
+
+static int64_t thread_cpu_ns(void)
+{
+    struct timespec now = { 0 };
+    IGNORE_ERR(clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now), "the clock is there");
+    return now.tv_sec * MS_PER_S * NS_PER_MS + now.tv_nsec;
+}
+
+static void poll_run(uv_work_t *work)
+{
+    struct trial_resume *self = container_of(work, struct trial_resume, poll);
+    if (self->has_reported) {
+        trial_saves_confirm(&self->saves);
+    }
+    int64_t before_ns = thread_cpu_ns();
+    self->has_new_snapshot = trial_saves_poll(&self->saves, self->elapsed_ms);
+    self->pause_ms = (thread_cpu_ns() - before_ns) * POLL_CPU_PARTS / NS_PER_MS;
+    self->pause_ms = self->pause_ms < POLL_MS_MAX ? self->pause_ms : POLL_MS_MAX;
+    self->pause_ms += network_fs_of(self->saves.dir) != NULL ? NETWORK_POLL_MS : 0;
+}
+
+static void poll_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial_resume *self = container_of(work, struct trial_resume, poll);
+    struct trial *trial = self->trial;
+    self->is_polling = false;
+    self->seen = self->saves.watch.seen;
+    self->reports_at_snapshot =
+        self->has_new_snapshot ? trial->reports : self->reports_at_snapshot;
+    self->digest_at_objective =
+        trial->has_objective ? self->digest_at_objective : self->seen.digest;
+    trial_job_done(trial);
+}
+
+/* A program that was written for the checkpoint directory may count from 0 each time.
+ */
+static bool has_started_over(const struct trial *trial)
+{
+    const char *metric = trial->sweep->spec->objective.metric;
+    return trial->resumed && !trial->resume->uses_checkpoint_dir && metric != NULL
+           && metric_names_started_over(trial->names, metric);
+}
+
+static void poll_trial(struct trial *trial)
+{
+    struct trial_resume *self = trial->resume;
+    if (has_started_over(trial)) {
+        helper_attempt_kill(&trial->process);
+    }
+    if (self->is_polling
+        || mono_diff_ms(clock_mono(), self->polled_at) < self->pause_ms) {
+        return;
+    }
+    self->elapsed_ms = mono_diff_ms(clock_mono(), self->polled_at);
+    self->polled_at = clock_mono();
+    self->saves.has_trained |= trial->has_objective;
+    self->has_reported = trial->reports > self->reports_at_snapshot;
+    self->is_polling = true;
+    trial->takings++;
+    int rc = uv_queue_work(trial->agent->loop, &self->poll, poll_run, poll_done);
+    ASSERT(rc == 0);
+}
+
+void trial_resume_poll(struct agent *agent)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&agent->trials, &pos, NULL, &item)) {
+        struct trial *trial = item;
+        if (trial->resume != NULL && trial->started_at.ns != 0 && !trial->gone) {
+            poll_trial(trial);
+        }
+    }
+}
+
+const struct save_summary *trial_resume_last_seen(const struct trial *trial)
+{
+    static const struct save_summary nothing = { .digest = 0 };
+    return trial->resume != NULL ? &trial->resume->seen : &nothing;
+}
+
+/* ---- the end ---- */
+
+static enum saves_end end_of(const struct trial *trial)
+{
+    const struct helper_news *end = &trial->end;
+    bool has_other_cause = end->outcome != HELPER_OUTCOME_ENDED || end->term_sent
+                           || end->kill_sent || end->signalled || end->signal == SIGKILL
+                           || end->signal == SIGTERM || trial->gpus.out_of_memory
+                           || trial->no_space || trial->spoiled
+                           || trial->restart != NULL;
+    return trial->resume->has_started_over ? SAVES_DISCARDED
+           : has_other_cause               ? SAVES_STOPPED
+           : end->exit_code == 0           ? SAVES_EXITED
+                                           : SAVES_FAILED;
+}
+
+void trial_resume_exited(struct trial *trial)
+{
+    trial->resume->has_started_over = has_started_over(trial);
+    trial->resume->saves.has_trained |= trial->has_objective;
+}
+
+bool trial_resume_save(struct trial *trial)
+{
+    struct trial_resume *self = trial->resume;
+    struct trial_saves *saves = &self->saves;
+    uint64_t top_digest = 0;
+    if (!trial_saves_are_own(
+            saves)) { /* a later attempt has them, or a cleaner was here */
+        return trial->project == NULL;
+    }
+    uint64_t digest = checkpoint_digest(trial->checkpoint_dir, &top_digest);
+    saves->has_trained |= top_digest != self->first_top_digest;
+    self->is_settled = trial_saves_end(saves, end_of(trial));
+    trial->has_saved =
+        digest != 0 ? digest != self->first_digest
+                    : saves->watch.seen.models != saves->first_models
+                          || (saves->has_trained
+                              && saves->watch.seen.digest != self->digest_at_objective);
+    return !self->has_started_over;
+}
+
+void trial_resume_protect(const struct trial *trial, struct trial_manifest *manifest)
+{
+    trial_saves_discount_links(&trial->resume->saves, manifest);
+    for (size_t i = 0; i < manifest->files.len; i++) {
+        manifest->files.ptr[i]->is_temporary &= trial->resume->is_settled;
+    }
+}
+
+void trial_resume_vacate(struct trial *trial)
+{
+    if (trial->resume->is_settled && trial->project != NULL) {
+        work_copy_return(trial->project);
+    }
+}
+
+void trial_resume_report(struct trial *trial)
+{
+    const struct trial_resume *self = trial->resume;
+    if (self->saves.was_cut) {
+        artifacts_warn(trial,
+                       STR_LIT("the attempt ended during a save, which is discarded"));
+    }
+    if (!self->is_settled || trial->restart != NULL) {
+        return;
+    }
+    if (self->has_started_over) {
+        report_restart(
+            trial,
+            "did not continue from its earlier files, and starts again without them; "
+            "if the program needs an option to resume, add it as run.resume");
+        trial->restart =
+            mem_strdup("its steps started over, so its earlier files are discarded");
+    } else if (end_of(trial) == SAVES_FAILED && self->saves.failures > 0) {
+        trial->restart =
+            mem_strdup("it failed before it had continued from its earlier files");
+    }
+}
+
+void trial_resume_destroy(struct trial_resume *self)
+{
+    if (self != NULL) {
+        trial_saves_fini(&self->saves);
+        mem_free(self->latest_path);
+        mem_free(self);
+    }
+}
