@@ -109,7 +109,7 @@ void checkpoint_read_state(const char *dir, struct strbuf *out)
 
 /* Moves the folder out of the way and has it removed; false: it is not there. */
 static bool
-remove_one(struct agent *agent, const char *root, const char *dir, const char *as)
+remove_dir(struct agent *agent, const char *root, const char *dir, const char *as)
 {
     char *gone = mem_printf("%s/" GONE_PREFIX "%s", root, as);
     if (rename(dir, gone) != 0) {
@@ -124,14 +124,12 @@ remove_one(struct agent *agent, const char *root, const char *dir, const char *a
     return true;
 }
 
-/* With the trial's other files. */
-static bool
-remove_dir(struct agent *agent, const char *root, const char *dir, const char *as)
+static void
+remove_files(struct agent *agent, const char *root, const char *dir, const char *as)
 {
     AUTO_FREE char *files = files_path(dir);
     AUTO_FREE char *files_as = files_path(as);
-    remove_one(agent, root, files, files_as);
-    return remove_one(agent, root, dir, as);
+    remove_dir(agent, root, files, files_as);
 }
 
 enum err_code checkpoint_take(struct agent *agent,
@@ -164,6 +162,7 @@ enum err_code checkpoint_take(struct agent *agent,
         /* With the time, because a restored home uses attempt numbers again. */
         AUTO_FREE char *as = mem_printf("%s-%u-%u-%lld", sweep->sweep_id, key.trial,
                                         key.attempt, (long long)clock_wall().ms);
+        remove_files(agent, root, dir, as);
         if ((!remove_dir(agent, root, dir, as) && dir_has_entries(dir))
             || fsx_exists(files)) {
             return err_set(err, ERR_IO,
@@ -249,6 +248,7 @@ static void drop(struct agent *agent,
     struct run_id run_id = run_id_of_trial(sweep_id, trial);
     AUTO_FREE char *spared = spared_path(dir);
     checkpoint_save_state(dir, NULL);
+    remove_files(agent, root, dir, run_id.hex);
     bool is_removed = !fsx_exists(spared) && remove_dir(agent, root, dir, run_id.hex);
     if (is_removed) {
         AUTO_FREE char *seal = checkpoint_seal_path(dir);

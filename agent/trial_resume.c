@@ -3,9 +3,11 @@
 #include "agent/internal.h"
 
 #include <signal.h>
+#include <unistd.h>
 
 #include "agent/agent_internal.h"
 #include "agent/files/trial_saves.h"
+#include "agent/helper/stale_copies.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -158,10 +160,19 @@ void trial_resume_add_words(struct trial *trial, struct trial_words *words)
     words->adds_resume_args = self->latest_path != NULL || !needs_latest(words->spec);
 }
 
+static char *marker_link(const struct trial *trial)
+{
+    return mem_printf("%s/attempts/" PLACED_COPY_PREFIX "%s", trial->agent->work_dir,
+                      trial->name);
+}
+
 enum err_code trial_resume_restore(struct trial *trial, struct err *err)
 {
     struct trial_resume *self = trial->resume;
     enum err_code code = trial_saves_begin(&self->saves, trial->resumed, err);
+    AUTO_FREE char *link = marker_link(trial);
+    IGNORE_ERR(trial->project != NULL && symlink(self->saves.marker, link) != 0,
+               "after a kill, the copy keeps its links until the trial resumes");
     self->seen = self->saves.watch.seen;
     self->digest_at_objective = self->seen.digest;
     self->polled_at = clock_mono();
@@ -303,6 +314,8 @@ void trial_resume_protect(const struct trial *trial, struct trial_manifest *mani
 
 void trial_resume_vacate(struct trial *trial)
 {
+    AUTO_FREE char *link = marker_link(trial);
+    unlink(link);
     if (trial->resume->is_settled && trial->project != NULL) {
         work_copy_return(trial->project);
     }

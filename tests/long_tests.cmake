@@ -19,7 +19,7 @@ set_tests_properties(
   search_shared_study search_stopped_trials serving_check_metrics serving_differential
   serving_lifecycle serving_python_models serving_score serving_score_output serving_serve
   storage_backup storage_bucket_profiles storage_lost_home storage_postgres sweeps_advice
-  commands_manual sweeps_matrix_histories
+  commands_manual recovery_own_checkpoints sweeps_matrix_histories
   sweeps_random_walk t1010_plan t1015_init
   t1145_logs_sweep t1150_failures t3000_chaos t3100_replay t3200_retry t3400_explain
   t3500_checkpoint t3700_away t3800_full_disk t3900_fixtures t4115_tables t4116_round_trip

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agent/files/snapshot.h"
+#include "agent/helper/stale_copies.h"
 #include "base/sort.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
@@ -28,7 +29,7 @@ void trial_saves_init(struct trial_saves *saves,
     *saves = (struct trial_saves){ .dir = dir,
                                    .checkpoint_dir = mem_strdup(checkpoint_dir),
                                    .artifacts_dir = fsx_path_join(dir, "artifacts"),
-                                   .project_top = fsx_path_join(dir, "project"),
+                                   .project_top = fsx_path_join(dir, PLACED_COPY_NAME),
                                    .marker = mem_printf("%s/" MARKER_PREFIX "%u", dir,
                                                         attempt) };
 }

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <limits.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +20,13 @@ struct removal {
     const char *work_dir;
     dev_t device;
     bool only_links;
+    int64_t before_ns; /* only links that are older; 0: all */
 };
+
+static int64_t ns_of(struct timespec time)
+{
+    return time.tv_sec * INT64_C(1000000000) + time.tv_nsec;
+}
 
 static bool links_outside(int at, const char *name, const char *dir)
 {
@@ -51,8 +58,27 @@ static void remove_at(const struct removal *how, int at, const char *name, int d
         }
         closedir(dir);
     }
-    if (!how->only_links || links_outside(at, name, how->work_dir)) {
+    bool is_old = how->before_ns == 0 || ns_of(status.st_ctim) < how->before_ns;
+    if (!how->only_links || (is_old && links_outside(at, name, how->work_dir))) {
         unlinkat(at, name, S_ISDIR(status.st_mode) ? AT_REMOVEDIR : 0);
+    }
+}
+
+/* Without its marker, the copy belongs to a later attempt. */
+static void unlink_placed_copy(int at, const char *name)
+{
+    char dir[PATH_MAX] = "";
+    struct stat marker;
+    if (readlinkat(at, name, dir, sizeof dir - 1) <= 0 || dir[0] != '/'
+        || lstat(dir, &marker) != 0) {
+        return;
+    }
+    *strrchr(dir, '/') = '\0';
+    int fd = open(dir, OPEN_DIR);
+    if (fd >= 0) {
+        const struct removal how = { dir, marker.st_dev, true, ns_of(marker.st_mtim) };
+        remove_at(&how, fd, PLACED_COPY_NAME, 0);
+        close(fd);
     }
 }
 
@@ -83,6 +109,9 @@ void stale_copies_remove(const char *work_dir,
     }
     bool are_stale = has_copies && is_abandoned(work_dir);
     for (int i = 0; i < len; i++) {
+        if (are_stale && fnmatch(PLACED_COPY_PREFIX "*", entries[i]->d_name, 0) == 0) {
+            unlink_placed_copy(fd, entries[i]->d_name);
+        }
         if (are_stale && is_copy(entries[i])) {
             remove_at(&how, fd, entries[i]->d_name, 0);
         }

@@ -9,7 +9,11 @@
 /* In the work directory; names the newest helper (agent/process/predecessor.h). */
 #define HELPER_NOTE_NAME "helper"
 /* Of names in its directory attempts/. */
-#define WORK_COPIES_PREFIX     "project."
+#define WORK_COPIES_PREFIX "project."
+/* A link to the marker of an attempt whose copy, PLACED_COPY_NAME, is beside that
+ * (agent/files/trial_saves.h). It loses only the outside links that it was given. */
+#define PLACED_COPY_PREFIX     WORK_COPIES_PREFIX "of-"
+#define PLACED_COPY_NAME       "project"
 #define RECOVERY_MARKER_SUFFIX ".running"
 
 /* `work_dir` is a real path. `is_abandoned` is called after the copies are listed, so

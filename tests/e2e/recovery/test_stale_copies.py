@@ -38,7 +38,8 @@ def recovery_keeps_its_files(lab: Lab) -> None:
     run, helper = start(lab, "local")
     run.kill()
     wait_for("the helper's exit", lambda: not process_alive(helper))
-    equal([name for top, directories, files in os.walk(copies(lab)[0])
+    copy, = glob.glob(f"{lab.home}/agent/checkpoints/*/0.files/project")
+    equal([name for top, directories, files in os.walk(copy)
            for name in directories + files if os.path.islink(f"{top}/{name}")], [])
     lab.winnow("run", "p/s.yaml", *OPTIONS)
     assert "model" in lab.winnow("artifacts", "s/0").out

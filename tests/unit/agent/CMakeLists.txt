@@ -26,6 +26,7 @@ target_compile_definitions(agent_cluster PUBLIC
 add_unit_test(agent test_agent.c LIBS agent_cluster)
 add_unit_test(agent_project test_project.c LIBS agent_cluster)
 add_unit_test(agent_cache_root test_cache_root.c LIBS agent testlib)
+add_unit_test(save_plan test_save_plan.c LIBS agent testlib)
 add_unit_test(input_watch test_input_watch.c LIBS agent testlib)
 add_unit_test(trial_log test_trial_log.c LIBS agent)
 add_unit_test(agent_parts test_agent_parts.c LIBS agent testlib)

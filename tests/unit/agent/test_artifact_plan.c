@@ -65,7 +65,7 @@ static char *describe(const artifact_plan *plan, const struct trial_file *file)
 {
     for (size_t i = 0; i < plan->len; i++) {
         const struct planned_artifact *one = &plan->ptr[i];
-        if (one->file == file) {
+        if (one->file == file && (one->link != NULL) == (file->link != NULL)) {
             return one->fault != NULL
                        ? mem_strdup("!")
                        : mem_printf("%c %s", "CHM"[one->method], one -> name);
@@ -91,6 +91,13 @@ static void test_rows(void **state)
         AUTO_FREE char *found = describe(&plan, manifest.files.ptr[i]);
         assert_string_equal(found, text_or(rows[i].expected, "none"));
     }
+    const char *link = "none"; /* `best` may lead to the directory of a matched file */
+    for (size_t i = 0; i < plan.len; i++) {
+        bool is_it =
+            strcmp(plan.ptr[i].name, "winnow-files/src/b.png.winnow-link") == 0;
+        link = is_it ? plan.ptr[i].link : link;
+    }
+    assert_string_equal(link, "../../b.png");
     for (size_t i = 1; i < plan.len; i++) { /* nothing is read after a move */
         assert_true(plan.ptr[i - 1].method != METHOD_MOVE
                     || plan.ptr[i].method == METHOD_MOVE);

@@ -1,0 +1,180 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Programs that know nothing of winnow continue from their own checkpoints."""
+import contextlib
+import glob
+import json
+import os
+import signal
+from pathlib import Path
+
+from lab import equal, main, wait_for
+from mock_pool import pool_program
+
+RUN = ("run", "p/s.yaml", "--http", "none")
+CURVE = [9, 3, 5, 6, 7, 8]
+# It prints, and then saves in place. At the point HOLD it waits for the test, once.
+TRAIN = """import glob, json, os, signal, sys, time
+def hold(point):
+    if point == HOLD and not os.path.exists(TOP + "/held"):
+        open(TOP + "/held", "w").close()
+        while not os.path.exists(TOP + "/go"):
+            time.sleep(0.01)
+def save(path):
+    with open(path, "w") as file:
+        print(" " * 2**21, file=file, flush=True)
+        hold(f"{os.path.basename(path)} {state['epoch']}")
+        json.dump(state, file)
+def await_snapshot():
+    pattern = os.environ["WINNOW_CHECKPOINT_DIR"] + ".files/save-*[0-9]/**/last.pt"
+    while not any(os.path.samefile(f, last) for f in glob.glob(pattern, recursive=True)):
+        time.sleep(0.05)
+out, source, saves_often = "out", "out/last.pt", True
+%s
+last = out + "/last.pt"
+state = {"epoch": 0, "best": 99, "directory": os.getcwd()}
+if source and os.path.exists(source):
+    state = json.load(open(source))
+else:
+    os.makedirs(out + "/empty", exist_ok=True)
+    if os.path.exists("given"):
+        os.remove("given")
+for epoch in range(state["epoch"] + 1, 7):
+    if epoch == 4 and ".pt" in HOLD and not os.path.exists(TOP + "/held"):
+        await_snapshot()
+    hold(f"epoch {epoch}")
+    loss = CURVE[epoch - 1]
+    for path in TOP + "/trained", "appended":
+        print(epoch, file=open(path, "a"))
+    print(f"epoch={epoch} loss={loss}", flush=True)
+    state["epoch"] = epoch
+    if loss < state["best"]:
+        state["best"] = loss
+        save("best.pt")
+    if saves_often:
+        save(last)
+assert state["directory"] == os.getcwd() and not os.path.exists("given")
+assert os.path.isdir(out + "/empty") and open("appended").read().split() == list("123456")
+"""
+# The program's set-up, and keys of `run`.
+PROGRAMS = {
+    "by itself": ("", {}),
+    "by option": ("source = sys.argv[1:] and sys.argv[2]",
+                  {"resume": "--resume {latest_checkpoint}"}),
+    "in its directory": ("out = os.environ['WINNOW_CHECKPOINT_DIR']; source = out + '/last.pt'",
+                         {"checkpoint": "local"}),
+    "in artifacts": ("out = os.environ['WINNOW_ARTIFACTS']; source = out + '/last.pt'", {}),
+    "above": ("out = '../out'; source = out + '/last.pt'", {}),
+    "on a signal": ("saves_often = False; signal.signal(signal.SIGUSR1, lambda *_: save(last))",
+                    {"save_signal": "SIGUSR1"}),
+    "never": ("source = None", {}),
+    "refuses": ("os.mkdir(out)", {}),
+}
+
+
+def write_project(lab, program, hold, setup="", **keys):
+    code, run = PROGRAMS[program]
+    lab.write("p/given", "")
+    lab.write("p/train.py", f"TOP, HOLD, CURVE = {lab.folder!r}, {hold!r}, {CURVE}\n"
+              + TRAIN % f"{code}\n{setup}")
+    lab.write("p/s.yaml", json.dumps({
+        "sweep": 1, "name": "s", "command": "python3 train.py", "space": {"x": {"choice": [1]}},
+        "objective": {"metric": "loss", "read": "best"}, "search": {"sampler": "grid"},
+        "project": {"freeze": True}, "run": {"checkpoint": "auto", **run}, **keys}))
+
+
+def curve(lab):
+    return [point["value"] for point in lab.json("metrics", "s/0", "loss")]
+
+
+def start(lab, *options):
+    run = lab.start(*RUN, *options)
+    wait_for("the program", lambda: os.path.exists(lab.path("held")))
+    wait_for("its reports", lambda: lab.json("show", "s/0").get("metrics", {}).get("loss")
+             and len(curve(lab)) == len(lab.lines("trained")))
+    return run
+
+
+def signal_family(pid, number):
+    family = [pid]
+    for member in family:
+        with contextlib.suppress(OSError):
+            os.kill(member, signal.SIGSTOP)
+            for children in Path(f"/proc/{member}/task").glob("*/children"):
+                family += map(int, children.read_text().split())
+    for sent in number, signal.SIGCONT:
+        for member in family:
+            with contextlib.suppress(OSError):
+                os.kill(member, sent)
+
+
+def check_result(lab):
+    equal((lab.json("show", "s/0")["value"], curve(lab)), (3, CURVE))
+    model = lab.winnow("artifacts", "s/best", "winnow-files/best.pt", "--to", "-").out
+    equal(json.loads(model)["epoch"], 2)
+    equal(glob.glob(f"{lab.home}/**/*.files", recursive=True), [])
+
+
+def interruption(program, hold, event, trained, says=""):
+    def test(lab):
+        write_project(lab, program, hold)
+        run = start(lab)
+        if event == "crash":
+            signal_family(run.pid, signal.SIGKILL)
+        else:
+            run.signal(signal.SIGTERM)
+        run.wait()
+        result = lab.winnow(*RUN)
+        assert says in result.err, result
+        epochs = "".join(lab.lines("trained"))
+        assert epochs.endswith("123456") if trained is None else epochs == trained, epochs
+        check_result(lab)
+    test.__name__ = f"{program}, {event} at {hold}"
+    return test
+
+
+def preempted_during_a_save(lab):
+    write_project(lab, "by option", "last.pt 4")
+    os.chmod(lab.write("pool", pool_program()), 0o755)
+    run = start(lab, "--pool", lab.path("pool"), "--max-jobs", "1", "--listen", "tcp://127.0.0.1:*")
+    signal_family(int(Path(glob.glob(lab.path("*.pid"))[0]).read_text()), signal.SIGTERM)
+    run.wait()
+    equal("".join(lab.lines("trained")), "1234456")
+    check_result(lab)
+
+
+def another_fault_costs_no_checkpoint(lab):
+    write_project(lab, "in its directory", "epoch 4", "assert not os.path.exists(TOP + '/broken')")
+    start(lab).end()
+    lab.write("broken", "")
+    lab.winnow(*RUN, status=1)
+    os.remove(lab.path("broken"))
+    lab.winnow("retry", "s")
+    lab.winnow(*RUN)
+    equal("".join(lab.lines("trained")), "123456")
+    check_result(lab)
+
+
+def pruning_waits_for_the_save(lab):
+    write_project(lab, "by itself", "", stop={"pruner": "patience", "patience": 1}, run={})
+    lab.write("p/train.py", """import time
+print("epoch=1 loss=1", flush=True)
+with open("model.pt", "w") as file:
+    print("epoch=2 loss=2\\nepoch=3 loss=3", flush=True)
+    time.sleep(2)
+    file.write("complete")
+time.sleep(600)
+""")
+    lab.winnow(*RUN)
+    equal(lab.winnow("artifacts", "s/best", "winnow-files/model.pt", "--to", "-").out, "complete")
+
+
+main(interruption("by itself", "epoch 4", "stop", "123456"),
+     interruption("by itself", "last.pt 4", "crash", "1234456"),
+     interruption("by option", "epoch 4", "stop", "123456"),
+     interruption("in its directory", "last.pt 4", "crash", "1234456"),
+     interruption("in artifacts", "last.pt 4", "crash", "1234456"),
+     interruption("above", "epoch 4", "stop", "123456"),
+     interruption("on a signal", "epoch 4", "stop", "123456"),
+     interruption("never", "epoch 4", "stop", None, "did not continue from its earlier files"),
+     interruption("refuses", "epoch 4", "stop", "123123456", "starts without them"),
+     preempted_during_a_save, pruning_waits_for_the_save, another_fault_costs_no_checkpoint)
