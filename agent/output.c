@@ -587,6 +587,11 @@ void outputs_end(struct trial *trial)
     tell_unsearched(trial);
 }
 
+static bool may_outlive_a_crash(const struct trial *trial)
+{
+    return trial->checkpoint_dir != NULL && trial->sweep->spec->rules >= 10;
+}
+
 void outputs_poll(struct agent *agent)
 {
     /* Reporting may remove trials, so they are collected first. */
@@ -597,15 +602,19 @@ void outputs_poll(struct agent *agent)
     while (map_u64_next(&agent->trials, &pos, NULL, &item)) {
         struct trial *trial = item;
         metric_line_tick(trial->names, time_ms, &trial->points);
-        if (trial->points.items.len > 0) {
+        if (trial->points.items.len > 0 || may_outlive_a_crash(trial)) {
             vec_push(&due, trial->serial);
         }
     }
     for (size_t i = 0; i < due.len; i++) {
         struct trial *trial = map_u64_get(&agent->trials, due.ptr[i]);
-        if (trial != NULL) {
+        if (trial != NULL && trial->points.items.len > 0) {
             hold_printed_points(trial);
             trial_tell_found(trial);
+        } else if (trial != NULL) {
+            struct metric_points waiting = { 0 };
+            duplicates_tick(&trial->duplicates, time_ms, &waiting);
+            feed_points(trial, &waiting, false);
         }
     }
 }

@@ -8,6 +8,7 @@
 /* How far one source may be ahead. MLflow's autologging sends fast epochs in batches.
  */
 #define UNPAIRED_MAX 1000
+#define WAIT_MS_MAX  1000
 
 struct paired_curve {
     enum point_source leader;
@@ -113,6 +114,19 @@ void duplicates_add(struct duplicates *self,
     } else {
         stop_pairing(curve, out);
         vec_push(&out->items, *point);
+    }
+}
+
+void duplicates_tick(struct duplicates *self,
+                     int64_t time_ms,
+                     struct metric_points *out)
+{
+    void *item = NULL;
+    for (size_t at = 0; map_u64_next(&self->curves, &at, NULL, &item);) {
+        struct paired_curve *curve = item;
+        if (curve->waiting.time_ms <= time_ms - WAIT_MS_MAX) {
+            record(curve, &curve->waiting, out);
+        }
     }
 }
 

@@ -16,6 +16,7 @@
 #include "metrics/emit/emit.h"
 #include "metrics/internal.h"
 #include "metrics/metrics.h"
+#include "metrics/name/name.h"
 #include "metrics/tokenize/tokenize.h"
 
 #define ESC '\x1b'
@@ -51,6 +52,9 @@ static void scan_part(const struct metric_rules *rules,
         !rules->searches || metric_names_may_search(scan->names, scan->time_ms);
     scan->first = scan->points->items.len;
     scan->drew = false;
+    if (scan->names->follows_steps) {
+        heading_take_epoch(scan->names, line);
+    }
     for (size_t i = 0; i < rules->len; i++) {
         const struct rule *rule = &rules->rules[i];
         scan->source_first = scan->points->items.len;
@@ -204,8 +208,11 @@ void metric_line_tick(struct metric_names *names,
                       int64_t time_ms,
                       struct metric_points *points)
 {
+    struct line_scan scan = scan_begin(names, points, time_ms);
+    if (names->follows_steps && time_ms - names->held_ms >= HELD_MS_MAX) {
+        scan_flush_held(&scan);
+    }
     if (names->has_queued) {
-        struct line_scan scan = scan_begin(names, points, time_ms);
         series_release(&scan);
     }
 }

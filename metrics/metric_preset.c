@@ -341,7 +341,11 @@ static bool take_line(struct line_scan *scan,
     struct said said = group_text(sort->line, &match);
     int64_t step = 0;
     bool stepped = group_number(said.step, &step);
-    if (sort->hold != PRESET_HOLD_BLOCK && (!stepped || step != memory->held_step)) {
+    /* Lightning resets its bar after it has saved, and names the next epoch later. */
+    bool is_reset = scan->names->follows_steps && memory->held.len > 0
+                    && str_find(line, STR_LIT(" 0%|")) < line.len;
+    if (sort->hold != PRESET_HOLD_BLOCK
+        && (!stepped || is_reset || step != memory->held_step)) {
         scan_preset_held(scan, rule, memory);
     }
     if (sort->hold == PRESET_HOLD_NOT) {

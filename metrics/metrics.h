@@ -28,6 +28,10 @@ void duplicates_add(struct duplicates *self,
                     enum point_source source,
                     const struct agent_point *point,
                     struct metric_points *out);
+/* Appends the points that have waited so long that a crash might lose them. */
+void duplicates_tick(struct duplicates *self,
+                     int64_t time_ms,
+                     struct metric_points *out);
 /* The attempt has ended: appends the points that still wait. */
 void duplicates_finish(struct duplicates *self, struct metric_points *out);
 void duplicates_fini(struct duplicates *self);

@@ -37,6 +37,8 @@
 #define READ_AT_ONCE ((size_t)1024 * 1024)
 /* Of what was there before, so much is read for the names of columns. */
 #define OLD_BYTES ((size_t)64 * 1024)
+/* … and so much to recognise the rows that a resumed program writes again. */
+#define RESUMED_BYTES ((size_t)16 * 1024 * 1024)
 /* The last bytes read, to see that the file was not written anew. */
 #define TAIL_BYTES 32u
 /* A day and a time have so many: Dec23_12-45-07. */
@@ -150,9 +152,15 @@ static bool tail_stands(const struct file *file, int fd)
     return n == (ssize_t)file->tail_len && memcmp(now, file->tail, file->tail_len) == 0;
 }
 
+/* What is there before the program starts is from the trial's earlier attempts. */
+static bool is_resumed(const struct follow *follow)
+{
+    return follow->config.names->resumed && follow->config.names->follows_steps;
+}
+
 static void read_again(const struct follow *follow, struct file *file)
 {
-    if (file->own) {
+    if (file->own || is_resumed(follow)) {
         metric_file_again(file->metrics);
     } else { /* what was known is somebody else's */
         metric_file_destroy(file->metrics);
@@ -234,7 +242,8 @@ static void skip_old(struct follow *follow, struct file *file)
     }
     uint64_t size = (uint64_t)file->seen.st_size;
     metric_file_mute(file->metrics, true);
-    IGNORE_ERR(read_some(follow, file, fd, OLD_BYTES), "the rest is passed over");
+    size_t max = is_resumed(follow) ? RESUMED_BYTES : OLD_BYTES;
+    IGNORE_ERR(read_some(follow, file, fd, max), "the rest is passed over");
     if (file->offset < size) {
         struct metric_sink sink = sink_of(follow, file);
         IGNORE_ERR(metric_file_feed(file->metrics, STR_LIT("\n"), &sink), "text");
@@ -384,7 +393,8 @@ static void entry_look(struct follow *follow, size_t at, const char *name)
     if (strstr(name, "tfevents") != NULL) {
         file_add(follow, folder.source, path, folder.prefix);
     } else if (name[0] != '.' && folder.depth < DEPTH_MAX
-               && follow->folders.len < FOLDERS_MAX && (follow->begun || !run)
+               && follow->folders.len < FOLDERS_MAX
+               && (follow->begun || !run || is_resumed(follow))
                && !map_str_has(&follow->seen, str_from(path)) && fsx_is_dir(path)) {
         AUTO_FREE char *prefix =
             mem_printf("%s%s%s", folder.prefix, run ? "" : name, run ? "" : "/");

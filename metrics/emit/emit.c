@@ -7,8 +7,6 @@
 
 #include "base/base.h"
 
-/* So long a bar that is drawn again and again for one step says nothing. */
-#define HELD_MS_MAX 1000
 /* Points of names with other capitals that are kept; of more the last one is. */
 #define CAPITAL_POINTS_MAX 10000u
 
@@ -201,6 +199,18 @@ static void hold(struct line_scan *scan, size_t from)
     scan->drew = true;
 }
 
+bool name_entry_take_heading(struct name_entry *entry, int64_t heading)
+{
+    bool is_next = entry->count == 0 ? entry->count_before == 0
+                                     : entry->headed && heading - 1 > entry->last_step;
+    if (heading == 0 || entry->counted || !is_next) {
+        return false;
+    }
+    entry->count_before = heading - 1 - (int64_t)entry->count;
+    entry->headed = true;
+    return true;
+}
+
 static void number_points(struct line_scan *scan, size_t from)
 {
     bool stepped = scan->step_rank < STEP_NONE;
@@ -210,14 +220,16 @@ static void number_points(struct line_scan *scan, size_t from)
         struct name_entry *entry = name_entry_of(&point);
         bool admitted =
             !scan->muted && files_first_admits(scan->names, entry, !scan->printed);
+        bool headed = !stepped && admitted && scan->printed
+                      && name_entry_take_heading(entry, scan->names->heading);
         point.step = stepped ? scan->step : name_entry_next_step(entry);
         if (!stepped && scan->names->clock.begun && entry->last_step > point.step) {
             point.step = entry->last_step; /* a count is far below thousandths */
         }
         scan->settled++;
-        if (admitted && is_new(scan, entry, &point, stepped)) {
-            entry->counted |= !stepped || scan->numbered;
-            entry->positioned |= stepped && !scan->numbered;
+        if (admitted && is_new(scan, entry, &point, stepped || headed)) {
+            entry->counted |= !(stepped || headed) || scan->numbered;
+            entry->positioned |= (stepped || headed) && !scan->numbered;
             take_point(scan->names, &point);
             scan->points->items.ptr[len++] = point;
         }

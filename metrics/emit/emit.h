@@ -49,6 +49,11 @@ void scan_settle(struct line_scan *scan, size_t from);
 void scan_append(struct line_scan *scan, const struct agent_point *point);
 /* Appends the points that were held back while a line was being redrawn. */
 void scan_flush_held(struct line_scan *scan);
+/* A bar that is redrawn for one step is held back for at most this long. */
+#define HELD_MS_MAX 1000
+/* Makes the epoch of the heading (see metric_names) the entry's next step. False: its
+ * steps are counted, as when an epoch has several values. */
+bool name_entry_take_heading(struct name_entry *entry, int64_t heading);
 /* At the end of the output, and of the files: appends all points that waited, and
  * reports the choice of series. A wanted metric without points takes those of a name
  * that differs only in case. */

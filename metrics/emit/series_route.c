@@ -245,6 +245,7 @@ enqueue(struct line_scan *scan, const struct observation *seen, double value)
         .value = value,
         .stepped = stepped && !inherited,
         .inherited = inherited,
+        .heading = scan->printed ? scan->names->heading : 0,
         .batch = !stepped || scan->step_rank == STEP_EPOCH ? seen->batch : -1,
     };
     struct queued_point *last =
@@ -376,14 +377,17 @@ release_point(struct line_scan *scan, const struct queued_point *queued, bool fr
                                  .step = queued->step,
                                  .time_ms = queued->time_ms,
                                  .value = queued->value };
+    bool headed = !queued->stepped
+                  && (!queued->inherited || queued->step == queued->heading - 1)
+                  && name_entry_take_heading(entry, queued->heading);
     if (!queued->stepped && !queued->inherited) {
         point.step = name_entry_next_step(entry);
     } else if (queued->inherited && series->emitted > 0
                && point.step <= entry->last_step) {
         point.step = entry->last_step + (entry->last_step < INT64_MAX ? 1 : 0);
     }
-    entry->counted |= !queued->stepped;
-    entry->positioned |= queued->stepped || queued->inherited;
+    entry->counted |= !queued->stepped && !headed;
+    entry->positioned |= queued->stepped || queued->inherited || headed;
     if (used) {
         record_emitted(series, point.value);
     }
@@ -402,7 +406,8 @@ release_queue(struct line_scan *scan, struct series_choice *choice, bool all)
         return;
     }
     struct queued_point last = choice->queue.ptr[len - 1];
-    bool keeps_last = last.batch >= 0 && !all;
+    bool keeps_last = last.batch >= 0 && !all
+                      && (last.heading == 0 || last.heading == scan->names->heading);
     for (size_t i = 0; i < len - (keeps_last ? 1 : 0); i++) {
         release_point(scan, &choice->queue.ptr[i], choice->origin == ORIGIN_FILES);
     }

@@ -485,6 +485,7 @@ static void read_row(struct metric_rows *rows,
     scan.rereads = old && past->first == now.first && !(isnan(told) && !place.counted);
     now.step = past->step;
     *past = now;
+    past->first = place.muted ? ~now.first : now.first; /* it has no step to reuse */
     if (place.muted || is_summary(rows) || is_of_fold(rows, told)) {
         remember_numbers(rows, -(double)INFINITY);
         return;

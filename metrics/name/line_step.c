@@ -170,3 +170,36 @@ void step_before(struct line_scan *scan, struct str text)
         }
     }
 }
+
+void heading_take_epoch(struct metric_names *names, struct str line)
+{
+    struct str text = str_sub(line, 0, STEP_WITHIN);
+    size_t at =
+        str_chr(text, 'h') < text.len ? str_find(text, STR_LIT("poch")) : text.len;
+    at = at < text.len || str_chr(text, 'H') == text.len
+             ? at
+             : str_find(text, STR_LIT("POCH"));
+    if (at == 0 || at == text.len || ascii_lower(text.ptr[at - 1]) != 'e'
+        || (at > 1 && metric_is_name_char(text.ptr[at - 2]))) {
+        return;
+    }
+    struct str before = str_sub(text, 0, at - 1);
+    bool may_be_setting =
+        text.ptr[at - 1] == 'e' && names->heading == 0 && !names->resumed;
+    bool is_pair = false;
+    for (at += strlen("poch");
+         at < text.len && strchr(" \t[(#:=", text.ptr[at]) != NULL; at++) {
+        is_pair |= text.ptr[at] == ':' || text.ptr[at] == '=';
+    }
+    size_t digits = 0;
+    int64_t epoch = 0;
+    if (!read_integer(text, &at, &epoch, &digits) || names->heading == epoch + 1
+        || (may_be_setting && is_pair && epoch > 1)) {
+        return;
+    }
+    bool has_fraction = str_at(text, at) == '.' && ascii_is_digit(str_at(text, at + 1));
+    if (!has_fraction && !has_time_unit(str_sub(text, at, text.len)) && !is_rate(before)
+        && word_kind_of(trailing_word(before)) != WORD_BEST) {
+        names->heading = epoch + 1;
+    }
+}

@@ -52,4 +52,7 @@ void shape_add(struct metric_names *names, struct str number, struct shape_slot 
 /* Stores the shape once the line has been parsed. */
 void shape_learn(struct metric_names *names, struct str line);
 
+/* line_step.c: remembers a printed epoch for the lines below that have no step. */
+void heading_take_epoch(struct metric_names *names, struct str line);
+
 #endif

@@ -82,7 +82,7 @@ static void save_counts(const struct metric_names *names, json_t *state)
     void *item = NULL;
     while (map_str_next(&names->entries, &pos, NULL, &item)) {
         const struct name_entry *entry = item;
-        if (entry->counted || entry->count_before > 0) {
+        if (entry->counted || (entry->count_before > 0 && !entry->headed)) {
             put_member(state, "counts", entry->text,
                        json_integer(name_entry_next_step(entry)));
         }

@@ -54,8 +54,29 @@ static void test_cases(void **state)
     }
 }
 
+static void test_waiting_is_bounded(void **state)
+{
+    UNUSED(state);
+    struct duplicates duplicates = { 0 };
+    struct metric_points out = { 0 };
+    struct agent_point first = parse_point(STR_LIT("p1:0.5"));
+    struct agent_point second = parse_point(STR_LIT("p2:0.4"));
+    duplicates_add(&duplicates, POINT_PRINTED, &first, &out);
+    duplicates_add(&duplicates, POINT_LOGGED, &first, &out);
+    duplicates_add(&duplicates, POINT_PRINTED, &second, &out);
+    duplicates_tick(&duplicates, 500, &out);
+    assert_int_equal(out.items.len, 1);
+    duplicates_tick(&duplicates, 1000, &out);
+    assert_int_equal(out.items.len, 2);
+    duplicates_add(&duplicates, POINT_LOGGED, &second, &out);
+    assert_int_equal(out.items.len, 2);
+    duplicates_fini(&duplicates);
+    vec_fini(&out.items);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(test_cases) };
+    const struct CMUnitTest tests[] = { TEST(test_cases),
+                                        TEST(test_waiting_is_bounded) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
