@@ -300,7 +300,11 @@ void trial_code_report(struct trial *trial)
     const struct trial_code *code = &trial->code;
     /* Older coordinators send no time, and would show the list of files as tags. */
     bool is_understood = trial->sweep->created_ms != 0;
-    if (!is_understood || code->needs_check || json_object_size(code->files) == 0) {
+    /* After a crash, the check never comes. In a copy, outputs change no version. */
+    bool may_be_resumed =
+        trial->checkpoint_dir != NULL && !trial->resumed && trial->project != NULL;
+    if (!is_understood || (code->needs_check && !may_be_resumed)
+        || json_object_size(code->files) == 0) {
         return;
     }
     AUTO_FREE char *digest = mem_printf("%016llx", (unsigned long long)code->digest);

@@ -273,7 +273,7 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
         strbuf_adds(out, "submitted");
     } else if (text_is(event, "kind", "PRIOR")) {
         strbuf_addf(out, "%lld results imported", json_int(event, "count"));
-    } else if (text_is(event, "kind", "MODEL")) {
+    } else if (text_is(event, "kind", "MODEL") || text_is(event, "kind", "STEPS")) {
         strbuf_adds(out, json_text(event, "cause"));
     } else if (text_is(event, "kind", "SWEEP_EDITED")) {
         strbuf_addf(out, "edited, revision %lld", json_int(event, "revision"));

@@ -226,7 +226,9 @@ static void run_dispose(struct collector *collector)
     while (collector->checkpoints.len > 0) {
         AUTO_FREE char *dir = vec_pop(&collector->checkpoints);
         AUTO_FREE char *steps = mem_printf("%s.steps", dir); /* agent/checkpoint.c */
+        AUTO_FREE char *files = mem_printf("%s.files", dir);
         IGNORE_ERR(fsx_remove_tree(dir, NULL), "it only takes space");
+        IGNORE_ERR(fsx_remove_tree(files, NULL), "likewise");
         unlink(steps);
     }
     if (collector->err.code == ERR_CORRUPT) {
@@ -375,8 +377,10 @@ static void on_engine_response(struct collector *collector,
     struct msg_drop drop;
     if (msg->type == MSG_DROP
         && wire_read_drop(msg->env->drop, &drop, NULL) == ERR_OK) {
+        AUTO_FREE char *in_home = fsx_path_join(collector->c->home, "checkpoints");
         vec_push(&collector->checkpoints, /* as agent/checkpoint.h names it */
-                 mem_printf("%s/%s/%u", drop.path, drop.sweep_id.hex, drop.trials[0]));
+                 mem_printf("%s/%s/%u", text_or(drop.path, in_home), drop.sweep_id.hex,
+                            drop.trials[0]));
     }
     if (msg->type == MSG_ACK && wire_read_ack(msg->env->ack, &ack, NULL) == ERR_OK
         && ack.resend && collector->err.code == ERR_OK) {

@@ -13,6 +13,8 @@
 /* Of a trial: a digest of the code and config files that its last attempt began with.
  */
 #define TAG_CODE_VERSION "winnow.code.version"
+/* Of a trial that continued with edited code: the digest that it began with. */
+#define TAG_CODE_RESUMED_FROM "winnow.code.resumed_from"
 /* Followed by "DIGEST.PART": a JSON object with the hashes of that version's files, by
  * path. Agents send it once per sweep, and the store keeps it apart from the tags. */
 #define TAG_CODE_FILES  "winnow.code.files."

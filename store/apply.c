@@ -145,6 +145,28 @@ static void put_code_files(struct store *store,
     stmt_do(stmt);
 }
 
+/* joined_write removes the tag if the attempt turns out to have started over. */
+static void keep_earlier_code(struct store *store,
+                              const struct record *record,
+                              const struct rec_note *note)
+{
+    if (record->key.attempt <= 1 || strcmp(note->name, TAG_CODE_VERSION) != 0) {
+        return;
+    }
+    struct stmt *row = stmt_of(&store->db, SQL_TAG_REPLACED, record->run_key);
+    bind_text(row, TAG_CODE_VERSION);
+    bind_text(row, note->value);
+    bind_text(row, TAG_CODE_RESUMED_FROM);
+    if (stmt_next(row)) {
+        AUTO_FREE char *digest = mem_strdup(col_text(row, 0));
+        const struct rec_note tag = { .kind = NOTE_TAG,
+                                      .name = TAG_CODE_RESUMED_FROM,
+                                      .value = digest };
+        stmt_end(row);
+        put_tag(store, record->run_key, &tag);
+    }
+}
+
 static void put_notes(struct store *store, const struct record *record)
 {
     const struct rec_notes *notes = &record->as.notes;
@@ -158,6 +180,7 @@ static void put_notes(struct store *store, const struct record *record)
                    && str_starts(str_from(note->name), STR_LIT(TAG_CODE_FILES))) {
             put_code_files(store, record, note);
         } else if (note->kind == NOTE_TAG) {
+            keep_earlier_code(store, record, note);
             put_tag(store, record->run_key, note);
         } else if (note->kind == NOTE_PARAM) { /* NOTE_TAKEN has its own record */
             struct rec_param param = { note->name, VALUE_NONE, note->value };

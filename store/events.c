@@ -373,6 +373,7 @@ static void trial_state(struct codec *c, struct rec_trial_state *r)
 {
     ENUM(STATE, r->state, TRIAL_STATE_NR);
     FLAG(BY_USER, r->by_user);
+    FLAG(FROM_SCRATCH, r->from_scratch);
     if (more(c, r->runs.len > 0)) {
         COLUMN(NUMBER, r->step);
         COLUMN(NUMBER2, r->runs.len);

@@ -10,6 +10,8 @@
 
 #include <math.h>
 
+#include "core/project_tags.h"
+
 struct joined_range joined_range(struct db *db, uint64_t run)
 {
     struct joined_range range = { 0 };
@@ -82,10 +84,21 @@ static void refresh_all(struct store *store, uint32_t sweep, uint64_t run)
     vec_fini(&keys);
 }
 
+static void forget_earlier_code(struct db *db, uint64_t run, uint32_t attempt)
+{
+    struct stmt *stmt = stmt_of(db, SQL_TAG_DELETE_UNLESS_RESUMED, run);
+    bind_text(stmt, TAG_CODE_RESUMED_FROM);
+    bind_i64(stmt, attempt);
+    stmt_do(stmt);
+}
+
 void joined_write(struct store *store)
 {
     for (size_t i = 0; i < store->batch.runs.len; i++) {
         const struct run_change *run = &store->batch.runs.ptr[i];
+        if (run->ended_attempt > 1) {
+            forget_earlier_code(&store->db, run->run, run->ended_attempt);
+        }
         if (run->rejoin) {
             refresh_all(store, run->sweep, run->run);
         }

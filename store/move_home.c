@@ -11,7 +11,8 @@
 #include "store/shared_home.h"
 
 /* The directory `agent` is not moved: it belongs to the machine. */
-static const char *const parts[] = { "keys", "blobs", "artifacts", "logs", "bucket" };
+static const char *const parts[] = { "keys", "blobs",  "artifacts",
+                                     "logs", "bucket", "checkpoints" };
 
 static enum err_code
 copy_part(const char *from, const char *to, const char *name, struct err *err)

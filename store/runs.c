@@ -11,6 +11,7 @@
 #include <math.h>
 
 #include "base/assert.h"
+#include "core/continuation.h"
 #include "store/repeat_metrics.h"
 
 /* MLflow's status for a trial's state. */
@@ -104,6 +105,7 @@ static void note_ended(struct run_change *run,
     move(run, ended->state, record->cause);
     run->phase = ended->standby ? PHASE_STANDBY : PHASE_NONE;
     run->end = ended;
+    run->ended_attempt = record->key.attempt;
     if (ended->start_ms != 0 && run->start_ms == 0) {
         run->start_ms = ended->start_ms;
     }
@@ -118,6 +120,9 @@ static void note_attempt(struct run_change *run,
 {
     if (record->kind == REC_ASSIGNED) {
         note_assigned(run, attempt, record);
+    } else if (record_amends_start(record)) {
+        attempt->amended = record;
+        run->rejoin = run->rejoin || record->as.started.resumed;
     } else if (record->kind == REC_STARTED) {
         move(run, TRIAL_RUNNING, record->cause);
         run->start_ms = run->start_ms != 0 ? run->start_ms : record->as.started.time_ms;
@@ -275,10 +280,12 @@ static int64_t start_of(const struct attempt_change *attempt)
     return known ? reported : attempt->started->as.started.time_ms;
 }
 
-static void bind_resumed(struct stmt *stmt, const struct record *started)
+static void bind_resumed(struct stmt *stmt, const struct attempt_change *attempt)
 {
+    const struct record *started =
+        attempt->amended != NULL ? attempt->amended : attempt->started;
     bool known = started != NULL;
-    bind_i64_or_null(stmt, known, known && started->as.started.resumed ? 1 : 0);
+    bind_i64_or_null(stmt, known, known ? continuation_of(started) : 0);
 }
 
 /* agent … resumed, the columns shared by the statements that insert an attempt. */
@@ -303,7 +310,7 @@ static void bind_attempt(struct stmt *stmt,
     bind_i64_or_null(stmt, attempt->reason >= 0, attempt->reason);
     int64_t start_ms = start_of(attempt);
     bind_i64_or_null(stmt, start_ms != 0, start_ms);
-    bind_resumed(stmt, started);
+    bind_resumed(stmt, attempt);
 }
 
 /* end_ms … names_refused. Nobody saw how the program of a lost attempt ended, nor
@@ -358,7 +365,7 @@ static void end_attempt(struct store *store,
                      started != NULL ? started->as.started.pid : 0);
     bind_i64_or_null(stmt, attempt->reason >= 0, attempt->reason);
     bind_i64_or_null(stmt, attempt->suspect >= 0, attempt->suspect);
-    bind_resumed(stmt, started);
+    bind_resumed(stmt, attempt);
     stmt_do(stmt);
 }
 

@@ -210,6 +210,7 @@ int64_t names_key(struct store *store, const char *name);
 
 /* What became of one attempt within a batch. Records are borrowed from the batch. */
 struct attempt_change {
+    const struct record *amended; /* see core/continuation.h */
     uint32_t attempt;
     const struct record *assigned;
     const struct record *started;
@@ -234,10 +235,11 @@ struct run_change {
     const struct rec_trial_state *over;  /* all runs of the trial are; NULL: not so */
     const struct rec_excluded *excluded; /* the newest; NULL: none */
     const char *cause;
-    int64_t start_ms; /* 0: unknown */
-    int64_t end_ms;   /* 0: not ended */
-    uint32_t first;   /* index + 1 of its first attempt change */
-    bool rejoin;      /* an attempt resumed: its history is that of several now */
+    int64_t start_ms;       /* 0: unknown */
+    int64_t end_ms;         /* 0: not ended */
+    uint32_t first;         /* index + 1 of its first attempt change */
+    uint32_t ended_attempt; /* the last one that has ended; 0: none */
+    bool rejoin;            /* an attempt resumed: its history is that of several now */
 };
 
 /* One record of points, to be sorted by run. */

@@ -147,6 +147,7 @@
     X(WHERE, "where", 0, "EXPR", "only trials for which EXPR is true")                 \
     X(REASON, "reason", 0, "TEXT", "why the trials are excluded; shown with them")     \
     X(DRY_RUN, "dry-run", 0, NULL, "print what would be done, without doing it")       \
+    X(CLEAN, "clean", 0, NULL, "start the trials without their checkpoints")           \
     X(LIMIT, "limit", 'n', "N", "maximum number of rows")                              \
     X(FILTER, "filter", 0, "EXPR",                                                     \
       "filter, such as \"metrics.loss < 0.5 and params.kernel = 'rbf'\"")              \

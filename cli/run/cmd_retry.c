@@ -105,6 +105,7 @@ static int cmd_retry(const struct opts *opts)
     if (code == ERR_OK && opt_given(opts, OPT_STATE)) {
         code = states_parse(opts->values[OPT_STATE], &args.trials.states, &err);
     }
+    args.trials.clean = opt_given(opts, OPT_CLEAN);
     const struct ev_steer steer = { .verb = STEER_RETRY,
                                     .sweep = args.sweep,
                                     .cause = "retried from the command line",
@@ -128,7 +129,7 @@ static int cmd_retry(const struct opts *opts)
 const struct verb cli_retry = {
     .name = "retry", .fn = cmd_retry, .args = "SWEEP [TRIAL...]", .args_min = 1,
     .args_max = 1 + RETRY_RANGES_MAX,
-    .options = OPTS(QUERY_OPTIONS, OPT_STATE, OPT_WHERE, OPT_DRY_RUN),
+    .options = OPTS(QUERY_OPTIONS, OPT_STATE, OPT_WHERE, OPT_CLEAN, OPT_DRY_RUN),
     .summary = "Retry failed or cancelled trials",
     .text = "Requeues trials as new attempts with the same numbers and parameters, and resets\n"
             "their run.retry counts. By default it retries all failed trials. TRIAL is a\n"

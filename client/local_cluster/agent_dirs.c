@@ -163,6 +163,8 @@ void agent_dirs_remove_stale_copies(const char *home, bool is_alone)
 
 void agent_dirs_remove_checkpoints(const char *home, const char *sweep_id)
 {
+    AUTO_FREE char *in_home = mem_printf("%s/" CHECKPOINTS_NAME "/%s", home, sweep_id);
+    IGNORE_ERR(fsx_remove_tree(in_home, NULL), "it only takes space");
     for (unsigned number = 1; !is_past_last(home, number); number++) {
         AUTO_FREE char *dir = dir_path(home, number);
         AUTO_FREE char *path = mem_printf("%s/" CHECKPOINTS_NAME "/%s", dir, sweep_id);

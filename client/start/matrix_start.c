@@ -150,6 +150,15 @@ take_stored(struct matrix_start *start, size_t index, json_t *row, bool is_same)
     bool starts_over =
         cell->facts.is_empty
         || (start->wish == WISH_NEW && start->matrix.cells[index].is_selected);
+    struct spec_change edit = { .kind = CHANGE_NONE };
+    if (is_same && !starts_over && stored->run.checkpoint != CHECKPOINT_NONE) {
+        edit = sweep_spec_change(stored, cell->spec); /* no identity has that key */
+    }
+    if (edit.kind == CHANGE_FIXED) {
+        cell->facts.change = CHANGE_FIXED;
+        cell->cause = mem_strdup(edit.key);
+        return;
+    }
     if (is_same
         && (starts_over || rebase_cell(cell, &start->matrix.cells[index], stored))) {
         enum key_change change = sweep_spec_change(stored, cell->spec).kind;

@@ -115,7 +115,7 @@ void engine_take_late_files(struct engine *engine,
                             struct effects *effects)
 {
     uint32_t attempt = report->key.attempt;
-    if (trial->joined == NULL || !joined_has(trial->joined, attempt)) {
+    if (!trial_has_checkpoint(trial) || !joined_has(trial->joined, attempt)) {
         return;
     }
     AUTO_FREE struct rec_note *files =
@@ -152,7 +152,12 @@ void warn_of_lost_files(const struct trial *trial,
                         struct strbuf *cause)
 {
     const struct joined *joined = trial->joined;
-    if (joined != NULL && ended->has_value
+    const struct revision *file = trial->live->revision;
+    bool files_followed =
+        trial->live->agent->rules >= 10
+        && (file->spec->artifacts_len == 0
+            || project_copies(&file->spec->project, file->project != NULL));
+    if (trial_has_checkpoint(trial) && !files_followed && ended->has_value
         && (joined->has_files || trial->sweep->spec->artifacts_len > 0)) {
         joined_print_lost_files(joined, cause);
     }

@@ -76,6 +76,8 @@ struct attempt {
     bool prefetch;         /* waits at the agent for one of its sweep to end */
     bool follows_failure;  /* its agent was failing when it was assigned */
     bool fresh;            /* starts with an empty checkpoint directory */
+    bool may_continue;     /* its steps will show if it continues the trial's curve */
+    bool discards_resume;  /* it started over after an attempt that had resumed */
     enum stop_reason stop; /* asked to stop, and why */
     int32_t stop_rung;     /* … at a rung from which it may be promoted; -1: no */
     uint64_t seq;          /* entries up to here are recorded */
@@ -277,7 +279,7 @@ struct trial {
     int64_t step;
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
-    struct joined *joined;       /* NULL unless attempts of it had checkpoints */
+    struct joined *joined;       /* NULL: no attempt can continue earlier ones */
     struct taken *taken;         /* see apply_taken.c; NULL: nothing */
     struct attempt *live;        /* NULL: none */
     place_list failed_on;        /* in order, so the first is a node */
@@ -468,6 +470,8 @@ struct sweep {
     double best_notified;    /* value of the best trial announced so far */
     uint32_t stops_sent;     /* bit for each stop_reason sent to all its attempts */
     bool idle_gpus_warned;   /* its trials leave a job's GPUs idle */
+    bool restart_warned;     /* a trial was trained again from the start */
+    bool saves_in_home;      /* is_in_home of the newest rec_started */
     bool busy_gpu_warned;    /* a trial runs on a GPU that others use */
     bool gpu_wait_warned;    /* a trial waits for a free one */
     bool unkept_warned;     /* an outdated agent discards the files of working copies */

@@ -148,6 +148,7 @@ struct steer_trials {
                           0: failed, and cancelled too when trials are named */
     const char *where; /* expression, see trial_filter.h; NULL: none */
     bool dry_run;      /* only say which */
+    bool clean;        /* of STEER_RETRY: without their checkpoints */
 };
 
 struct steer_exclude {

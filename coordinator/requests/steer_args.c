@@ -153,6 +153,7 @@ void steer_args_read(struct json_reader *r,
     if (ev->verb == STEER_RETRY) {
         read_trials(r, out);
         ev->trials.states = read_states(r);
+        json_read_opt_bool(r, "clean", &ev->trials.clean);
     } else if (ev->verb == STEER_EXCLUDE) {
         read_trials(r, out);
         json_read_opt_bool(r, "undo", &ev->exclude.undo);
@@ -254,6 +255,9 @@ json_t *steer_args_write(const struct ev_steer *steer)
     }
     if (steer->verb == STEER_RETRY) {
         write_states(steer->trials.states, args);
+        if (steer->trials.clean) {
+            json_put_bool(args, "clean", true);
+        }
         write_trials(&steer->trials, args);
     }
     if (steer->verb == STEER_EXCLUDE) {

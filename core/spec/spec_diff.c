@@ -2,7 +2,8 @@
 /* spec_diff.c – in which keys two specs differ.
  * Owns nothing. Knows that equal specs print equal trees, so it compares the printed
  * files: whatever is printed is compared. Does not know single keys, except that the
- * order of parameters and an MLproject's command matter too. */
+ * order of parameters and an MLproject's command matter too, and that `run.checkpoint`
+ * can only be turned on. */
 #include "core/spec/sweep_spec.h"
 
 #include "base/assert.h"
@@ -195,6 +196,15 @@ compare(struct differ *d, const struct sweep_spec *a, const struct sweep_spec *b
     d->depth = 1;
     compare_trees(d);
     d->depth = 1;
+    if (a->run.checkpoint != CHECKPOINT_NONE
+        && (a->run.checkpoint != b->run.checkpoint
+            || !str_eq(str_from(a->run.checkpoint_path),
+                       str_from(b->run.checkpoint_path)))) {
+        d->worst = (struct spec_change){
+            CHANGE_FIXED, "run.checkpoint",
+            "trials could not resume from their existing checkpoints"
+        };
+    }
     if (!same_order(a->space, b->space)) {
         report(d, "space (order of parameters)");
     }

@@ -164,7 +164,7 @@ void spec_check_promotion(struct spec_item item, const struct sweep_spec *spec)
         spec_fail(
             item,
             "'mode: promote' resumes pruned trials from their checkpoints; add 'run: "
-            "{checkpoint: local}', or a checkpoint directory that all agents share");
+            "{checkpoint: auto}'");
     } else if (spec->command == NULL) {
         spec_fail(item, "'mode: promote' needs a 'command', which it runs again to "
                         "resume a pruned trial");

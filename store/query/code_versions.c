@@ -28,6 +28,7 @@ struct comparison {
     json_t *versions;  /* by digest: hashes by path */
     json_t *differing; /* its keys are paths */
     VEC(struct group) groups;
+    struct group continued; /* trials that are in two groups */
 };
 
 static void read_versions(struct comparison *self, uint64_t sweep)
@@ -97,12 +98,28 @@ static size_t find_group(struct comparison *self, json_t *files)
     return self->groups.len - 1;
 }
 
+static void
+add_to_group(struct group *group, uint64_t sweep, int64_t number, int64_t start_ms)
+{
+    struct trial_range *last =
+        group->ranges.len > 0 ? &group->ranges.ptr[group->ranges.len - 1] : NULL;
+    if (last != NULL && last->sweep == sweep && number <= last->last + 1) {
+        last->last = number;
+    } else {
+        vec_push(&group->ranges, ((struct trial_range){ sweep, number, number }));
+    }
+    if (start_ms < group->start_ms) {
+        group->start_ms = start_ms;
+    }
+}
+
 static void add_trials(struct comparison *self, uint64_t sweep)
 {
     const json_t *previous = NULL;
     size_t index = 0;
     struct stmt *row = stmt_of(self->db, SQL_CODE_OF_TRIALS, sweep);
     bind_text(row, TAG_CODE_VERSION);
+    bind_text(row, TAG_CODE_RESUMED_FROM);
     while (stmt_next(row)) {
         int64_t number = col_i64(row, 0);
         json_t *files = json_object_get(self->versions, col_text(row, 1));
@@ -111,16 +128,12 @@ static void add_trials(struct comparison *self, uint64_t sweep)
         }
         index = files == previous ? index : find_group(self, files);
         previous = files;
-        struct group *group = &self->groups.ptr[index];
-        struct trial_range *last =
-            group->ranges.len > 0 ? &group->ranges.ptr[group->ranges.len - 1] : NULL;
-        if (last != NULL && last->sweep == sweep && number <= last->last + 1) {
-            last->last = number;
-        } else {
-            vec_push(&group->ranges, ((struct trial_range){ sweep, number, number }));
-        }
-        if (col_i64(row, 2) < group->start_ms) {
-            group->start_ms = col_i64(row, 2);
+        add_to_group(&self->groups.ptr[index], sweep, number, col_i64(row, 2));
+        json_t *began = json_object_get(self->versions, text_or(col_text(row, 3), ""));
+        size_t earlier = began != NULL ? find_group(self, began) : index;
+        if (earlier != index) {
+            add_to_group(&self->groups.ptr[earlier], sweep, number, col_i64(row, 4));
+            add_to_group(&self->continued, sweep, number, 0);
         }
     }
 }
@@ -175,6 +188,11 @@ static json_t *describe(struct comparison *self, bool with_names)
             strbuf_addf(&text, " ran version %zu", i + 1);
         }
     }
+    if (self->continued.ranges.len > 0) {
+        strbuf_adds(&text, "; ");
+        print_group(self->db, &self->continued, with_names, &text);
+        strbuf_adds(&text, " resumed with edited code");
+    }
     json_t *result = json_object_with("text", strbuf_cstr(&text));
     json_put_i64(result, "time", time);
     return result;
@@ -197,6 +215,7 @@ json_t *code_versions_compare(struct db *db, const uint64_t *sweeps, size_t len)
         vec_fini(&self.groups.ptr[i].ranges);
     }
     vec_fini(&self.groups);
+    vec_fini(&self.continued.ranges);
     return result;
 }
 

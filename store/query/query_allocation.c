@@ -289,8 +289,8 @@ static const char *main_waste(const struct account *account)
 {
     const double *used = account->used_ms;
     if (used[USE_REPEATED] >= max_f64(used[USE_FAILED], used[USE_IDLE])) {
-        return "on trials that were interrupted and started again; set run.checkpoint, "
-               "or "
+        return "on trials that were interrupted and started again; add "
+               "'checkpoint: auto' to 'run', or "
                "request longer jobs with --time (for the pool srun, that of sbatch)";
     }
     if (used[USE_FAILED] >= used[USE_IDLE]) {

@@ -12,6 +12,7 @@
 #include "base/json_reader.h"
 #include "base/mem.h"
 #include "core/cause.h"
+#include "core/continuation.h"
 #include "core/record.h"
 #include "core/states.h"
 #include "store/query/query_matrix.h"
@@ -138,6 +139,8 @@ static void put_details(json_t *event, struct stmt *row, const struct record *re
         json_put_bool(event, "related", record->as.trial_created.related);
     } else if (record->kind == REC_ASSIGNED) {
         put_assigned(event, row, &record->as.assigned);
+    } else if (record_amends_start(record)) {
+        json_put_str(event, "kind", "STEPS");
     } else if (record->kind == REC_STARTED) {
         json_put_bool(event, "resumed", record->as.started.resumed);
     } else if (record->kind == REC_STOP_REQUESTED) {
@@ -196,6 +199,7 @@ push_event(struct stmt *row, const struct record *record, json_t *events)
 {
     /* That a project was packed, or a parameter taken, explains nothing. */
     if (record->kind == REC_PROJECT || record->kind == REC_TAKEN
+        || (record_amends_start(record) && record->cause == NULL)
         || count_prior(record, events)) {
         return NULL;
     }

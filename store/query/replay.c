@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/owned.h"
+#include "core/continuation.h"
 #include "store/query/query.h"
 #include "store/store_internal.h"
 
@@ -41,8 +42,9 @@ struct replay {
     const char *logs_dir; /* HOME/logs */
     store_replay_fn fn;
     void *ctx;
-    const struct siblings *of; /* of other trials nothing; NULL: everything */
-    struct map_u64 sweeps;     /* sweep key → struct run_id, owned */
+    const struct siblings *of;    /* of other trials nothing; NULL: everything */
+    struct map_u64 sweeps;        /* sweep key → struct run_id, owned */
+    struct map_u64 follows_steps; /* keys of the sweeps with rules 10 or later */
     VEC(struct live) live;
     struct map_u64 live_index; /* run and attempt → index + 1 in live */
     struct map_u64 joined; /* run → index + 1 in live of its newest joined attempt */
@@ -76,7 +78,9 @@ static void unjoin(struct replay *replay, uint64_t run)
 static void track(struct replay *replay, const struct record *record)
 {
     uint64_t key = live_key(record);
-    if (record->kind == REC_ASSIGNED) {
+    if (record->kind == REC_SWEEP_CREATED && record->as.sweep_created.rules >= 10) {
+        map_u64_set(&replay->follows_steps, record->key.sweep, replay);
+    } else if (record->kind == REC_ASSIGNED) {
         struct live live = { .run = record->run_key, .key = record->key };
         vec_push(&replay->live, live);
         void *at = map_number(replay->live.len);
@@ -88,7 +92,12 @@ static void track(struct replay *replay, const struct record *record)
     } else if (record->kind == REC_ENDED) {
         uintptr_t at = (uintptr_t)map_u64_del(&replay->live_index, key);
         if (at != 0) {
-            replay->live.ptr[at - 1].over = true;
+            struct live *live = &replay->live.ptr[at - 1];
+            live->over = true;
+            if (!live->joined && ended_is_interruption(&record->as.ended)
+                && map_u64_get(&replay->follows_steps, record->key.sweep) != NULL) {
+                join(replay, live);
+            }
         }
         const struct rec_ended *ended = &record->as.ended;
         if (ended->state == TRIAL_FINISHED || ended->state == TRIAL_RUNNING
@@ -299,6 +308,7 @@ static void replay_fini(struct replay *replay)
     vec_fini(&replay->live);
     map_u64_fini(&replay->live_index);
     map_u64_fini(&replay->joined);
+    map_u64_fini(&replay->follows_steps);
 }
 
 static void replay_run(struct replay *replay)
@@ -306,6 +316,7 @@ static void replay_run(struct replay *replay)
     map_u64_init(&replay->sweeps);
     map_u64_init(&replay->live_index);
     map_u64_init(&replay->joined);
+    map_u64_init(&replay->follows_steps);
     map_str_init(&replay->points.index);
     replay_events(replay);
     for (size_t i = 0; i < replay->live.len && db_ok(replay->db); i++) {

@@ -9,6 +9,7 @@
 #include "base/map.h"
 #include "base/mem.h"
 #include "base/vec.h"
+#include "core/continuation.h"
 #include "tests/sim/keys.h"
 
 struct disk {
@@ -93,7 +94,8 @@ static bool is_event(enum record_kind kind)
            && kind != REC_FILES_RANKED;
 }
 
-/* With checkpoints an attempt matters until its trial cannot go on. */
+/* With checkpoints, or if it was interrupted, an attempt matters until its trial cannot
+ * go on. */
 static void
 live_end(struct map_u64 *lives, struct live *live, const struct rec_ended *ended)
 {
@@ -101,12 +103,11 @@ live_end(struct map_u64 *lives, struct live *live, const struct rec_ended *ended
     bool over = ended->state == TRIAL_FINISHED
                 || (ended->state == TRIAL_PRUNED && !ended->standby);
     live->ended = true;
-    if (live->checkpoint && !over) {
+    if ((live->checkpoint || ended_is_interruption(ended)) && !over) {
         return;
     }
-    bool all = live->checkpoint;
     mem_free(map_u64_del(lives, key_pack(key)));
-    while (all && --key.attempt > 0) {
+    while (over && --key.attempt > 0) {
         mem_free(map_u64_del(lives, key_pack(key)));
     }
 }

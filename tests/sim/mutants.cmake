@@ -184,8 +184,8 @@ mutant(everybody_tells agent/engine/core_prepare.c
   [==[return told != NULL && list_is_empty(&told->reports);]==])
 
 # The history of several attempts.
-mutant(joined_ignored coordinator/engine/trials/engine_trial.c
-  [==[    if (joined != NULL) {
+mutant(joined_ignored coordinator/engine/trials/continuation.c
+  [==[    if (joined != NULL && (joined->has_directory || trial->resumed)) {
         return joined_value(]==]
   [==[    if (joined != NULL && trial->number % 2 == 9) {
         return joined_value(]==])

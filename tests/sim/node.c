@@ -131,6 +131,7 @@ struct folders *node_folders(struct sim *sim, size_t index, struct attempt_key k
 {
     switch (oracle_checkpoint(sim, key)) {
     case CHECKPOINT_LOCAL:
+    case CHECKPOINT_AUTO:
         return &sim->nodes.ptr[index]->folders;
     case CHECKPOINT_PATH:
         return &sim->shared;

@@ -4,6 +4,7 @@
  * Knows which steps the programs really computed, which the coordinator does not. */
 #include <string.h>
 
+#include "core/continuation.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle_internal.h"
 #include "tests/sim/proc.h"
@@ -47,7 +48,7 @@ history_steps(struct sim *sim, const struct o_attempt *attempt, unsigned name)
         const struct o_attempt *older = oracle_attempt(sim->oracle, key);
         uint64_t below_first = (steps & (~steps + 1)) - 1;
         steps |= committed_steps(older, name) & below_first;
-        more = !older->started || older->resumed;
+        more = !older->started || older->is_silent || older->resumed;
     }
     return steps;
 }
@@ -105,6 +106,17 @@ void oracle_check_history(struct sim *sim,
               "retries: %llx saved a checkpoint and its preemption counts",
               named(attempt));
     oracle_trial(sim, attempt->key)->from_scratch |= ended->from_scratch;
+}
+
+void oracle_check_continuation(struct sim *sim,
+                               const struct o_attempt *attempt,
+                               const struct record *record)
+{
+    bool joins = continuation_of(record) == CONTINUATION_JOINED;
+    bool is_silent = proc_of(sim, attempt->key)->printed == 0;
+    SIM_CHECK(sim, joins == attempt->resumes || is_silent || !reports_all_steps(sim),
+              "checkpoint: the curve of %llx is joined: %d", named(attempt),
+              (int)joins);
 }
 
 bool oracle_shares_steps(struct sim *sim, struct attempt_key key, unsigned name)

@@ -26,6 +26,7 @@ struct entry {
 };
 
 struct o_attempt {
+    bool is_silent; /* see CONTINUATION_SILENT */
     struct attempt_key key;
     VEC(struct entry) entries; /* number - 1 */
     uint64_t acked;            /* as its agent has heard */
@@ -209,6 +210,9 @@ void oracle_judge_end(struct sim *sim,
 void oracle_check_history(struct sim *sim,
                           const struct o_attempt *attempt,
                           const struct rec_ended *ended);
+void oracle_check_continuation(struct sim *sim,
+                               const struct o_attempt *attempt,
+                               const struct record *record);
 /* oracle_jobs.c: REC_POOL and REC_JOB. */
 void oracle_pool(struct sim *sim, const struct record *record);
 void oracle_job(struct sim *sim, const struct record *record);

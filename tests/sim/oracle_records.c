@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "core/continuation.h"
 #include "core/matrix_tags.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -390,6 +391,12 @@ static struct o_attempt *live_of(struct sim *sim, const struct record *record)
 static void on_started(struct sim *sim, const struct record *record)
 {
     struct o_attempt *attempt = live_of(sim, record);
+    if (record_amends_start(record)) {
+        oracle_check_continuation(sim, attempt, record);
+        attempt->is_silent = continuation_of(record) == CONTINUATION_SILENT;
+        attempt->resumed = continuation_of(record) == CONTINUATION_JOINED;
+        return;
+    }
     SIM_CHECK(sim, record->as.started.resumed == attempt->resumes,
               "checkpoint: %llx resumed: %d, its program did: %d", named(record->key),
               (int)record->as.started.resumed, (int)attempt->resumes);
@@ -463,7 +470,7 @@ static bool objective_of(struct sim *sim,
     for (bool more = attempt->resumed; more && --key.attempt > 0;) {
         const struct o_attempt *older = oracle_attempt(sim->oracle, key);
         read_attempt(&read, older, name);
-        more = !older->started || older->resumed;
+        more = !older->started || older->is_silent || older->resumed;
     }
     *value_out = read.value;
     return read.any;

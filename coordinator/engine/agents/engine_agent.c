@@ -180,7 +180,7 @@ void engine_after_report(const struct engine *engine,
         return;
     }
     struct trial *trial = engine_trial(engine, event->as.report.key);
-    if (trial != NULL && trial->sweep->spec->run.checkpoint == CHECKPOINT_PATH
+    if (trial != NULL && trial->sweep->spec->run.checkpoint != CHECKPOINT_LOCAL
         && checkpoint_is_over(trial, NULL)) {
         const struct sweep *sweep = trial->sweep;
         struct message message = {
@@ -570,6 +570,7 @@ static void send_pending_stops(struct agent *agent, struct effects *effects)
                                                 .reason = attempt->stop,
                                                 .only_unstarted =
                                                     attempt->stop == STOP_RECALLED } };
+        message.as.stop.discards_files = attempt_discards_files(attempt);
         engine_send(effects, agent->peer, message);
     }
 }

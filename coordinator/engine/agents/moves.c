@@ -452,7 +452,7 @@ void place_move_trials(struct engine *engine,
         AUTO_FREE char *cause =
             mem_printf("it failed on %s, which may be faulty", place->name);
         end_waits(engine, trial);
-        engine_queue_again(engine, trial, false, cause, effects);
+        engine_queue_again(engine, trial, REQUEUE_AUTOMATIC, cause, effects);
         engine_assign(engine, trial, target.free, target.gpus, effects);
     }
 }

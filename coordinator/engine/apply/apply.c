@@ -511,6 +511,9 @@ apply_trial_state(struct engine *engine, const struct record *record, struct err
             trial->moves++;
         }
         code = trial_retry(trial, to, err);
+        if (to->from_scratch && trial_has_checkpoint(trial)) {
+            trial->joined->from_scratch = trial->joined->is_clean_retry = true;
+        }
         if (to->by_user) {
             places_forget_trial(engine, trial);
         }

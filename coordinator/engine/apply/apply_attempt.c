@@ -13,6 +13,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
+#include "core/continuation.h"
 #include "core/discarded.h"
 
 /* ---- live attempts ---- */
@@ -102,6 +103,11 @@ need_attempt(const struct engine *engine, const struct record *record, struct er
 
 /* ---- one function a kind ---- */
 
+static bool follows_steps(const struct sweep *sweep)
+{
+    return sweep->rules >= 10 && !sweep->spec->no_objective;
+}
+
 enum err_code
 apply_assigned(struct engine *engine, const struct record *record, struct err *err)
 {
@@ -145,12 +151,13 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     if (trial->has_value) {
         trial_goes_on(trial);
     }
-    if (trial->of == NULL && trial->joined == NULL) { /* a checkpoint keeps its seed */
+    if (trial->of == NULL && !trial_has_checkpoint(trial)) { /* that keeps its seed */
         trial->seed = seed_in_file(trial, attempt->revision->spec, 1);
     }
-    if (assigned->checkpoint) {
+    if (assigned->checkpoint || trial->joined != NULL || follows_steps(trial->sweep)) {
         trial->joined = trial->joined != NULL ? trial->joined : joined_create(more);
         trial->joined->let_go = false;
+        trial->joined->has_directory = assigned->checkpoint;
         if (trial->sweep->rules >= 4) {
             joined_keep_best(trial->joined);
         }
@@ -169,25 +176,69 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     return ERR_OK;
 }
 
+/* The pruner's metric may arrive before the objective shows that it started over. */
+static void drop_earlier_curve(struct trial *trial)
+{
+    struct curve *curve = trial->curve;
+    if (curve == NULL || trial->curve_old) {
+        trial_drop_curve(trial);
+        return;
+    }
+    struct curve own = { .line = curve->line };
+    for (size_t i = 0; i < curve->len; i++) {
+        if (curve->steps[i] >= trial->curve_from) {
+            IGNORE_ERR(!curve_add(&own, curve->steps[i], curve->losses[i]),
+                       "its steps are distinct");
+        }
+    }
+    curve_fini(curve);
+    *curve = own;
+    trial->curve_from = 0;
+}
+
+static void apply_continuation(struct attempt *attempt, enum continuation continuation)
+{
+    struct trial *trial = attempt->trial;
+    struct joined *joined = trial->joined;
+    attempt->may_continue = false;
+    if (continuation == CONTINUATION_SILENT) {
+        return;
+    }
+    trial->resumed = continuation == CONTINUATION_JOINED && joined != NULL;
+    if (!trial->resumed) {
+        drop_earlier_curve(trial);
+    }
+    if (joined != NULL) {
+        joined_started(joined, attempt->number, trial->resumed);
+    }
+}
+
 static void apply_started(struct attempt *attempt, const struct rec_started *started)
 {
     struct joined *joined = attempt->trial->joined;
     attempt->started = true;
     attempt->node_ends = attempt->agent->node->ends;
     attempt->start_ms = started->time_ms;
-    /* Whatever its agent says, a trial without a checkpoint directory starts anew. */
-    attempt->trial->resumed = started->resumed && joined != NULL;
-    if (!attempt->trial->resumed) {
-        trial_drop_curve(attempt->trial); /* of attempts before */
-    }
     const struct agent *before = trial_holder(attempt->trial);
     if (joined != NULL && before != NULL && before != attempt->agent) {
         trial_leave_files(attempt->trial); /* what is left there */
         joined->let_go = false;
     }
-    if (joined != NULL) {
+    bool has_directory = joined != NULL && joined->has_directory;
+    if (has_directory) {
         joined->holder = attempt->agent;
-        joined_started(joined, attempt->number, started->resumed);
+        joined->is_in_home = attempt->trial->sweep->saves_in_home = started->is_in_home;
+    }
+    if (has_directory && started->resumed) {
+        apply_continuation(attempt, CONTINUATION_JOINED);
+    } else if (joined != NULL && joined->parts.len > 1 && !joined->from_scratch
+               && follows_steps(attempt->trial->sweep)) {
+        attempt->may_continue = true;
+        attempt->discards_resume = has_directory && !attempt->fresh
+                                   && attempt->trial->last_end == END_CANCELLED
+                                   && joined->parts.ptr[joined->parts.len - 2].resumed;
+    } else {
+        apply_continuation(attempt, CONTINUATION_NONE);
     }
 }
 
@@ -307,6 +358,14 @@ static void joined_take_end(const struct attempt *attempt, const struct record *
     if (ended->end == END_LOST && !ended->from_scratch) {
         joined_given_up(joined, attempt->number, ended->counts ? attempt->agent : NULL);
     }
+    bool has_run = attempt->started || ended->start_ms != 0 || joined->parts.len > 1;
+    bool is_needed =
+        ended_is_interruption(ended)
+            ? has_run && !joined->from_scratch && !record_discards_attempt(record)
+            : attempt->trial->resumed && ended->state != TRIAL_FAILED;
+    if (!joined->has_directory && !is_needed) {
+        joined_destroy(mem_take(&attempt->trial->joined));
+    }
 }
 
 static enum err_code apply_ended(struct engine *engine,
@@ -393,7 +452,11 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
     }
     switch (record->kind) {
     case REC_STARTED:
-        apply_started(attempt, &record->as.started);
+        if (record_amends_start(record)) {
+            apply_continuation(attempt, continuation_of(record));
+        } else {
+            apply_started(attempt, &record->as.started);
+        }
         return ERR_OK;
     case REC_STOP_REQUESTED:
         attempt_apply_stop(attempt, &record->as.stop_requested);

@@ -281,6 +281,9 @@ static void gather(struct sweep *sweep, struct revision *revision)
         sweep->gathers = revision;
         bool found = find_gathered(revision->spec, revision->spec, revision->from);
         ASSERT(found);
+        for (size_t i = 0; i < sweep->trials.len; i++) { /* theirs lack that result */
+            joined_destroy(mem_take(&sweep->trials.ptr[i]->joined));
+        }
     }
 }
 

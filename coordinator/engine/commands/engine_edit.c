@@ -401,10 +401,10 @@ static void requeue_cancelled(struct engine *engine,
     for (size_t i = 0; i < sweep->trials.len && sweep_wants(engine, sweep) > 0; i++) {
         const struct trial *trial = sweep->trials.ptr[i];
         bool continues = trial->cut_by_stop && trial->of == NULL
-                         && (trial->joined != NULL || sweep->matrix != NULL);
+                         && (trial_has_checkpoint(trial) || sweep->matrix != NULL);
         if (trial->state == TRIAL_CANCELLED && trial->outside == 0 && !trial->replaced
             && !trial->stopped_alone && (enumerates(sweep->spec) || continues)) {
-            engine_queue_again(engine, trial, false, cause, effects);
+            engine_queue_again(engine, trial, REQUEUE_AUTOMATIC, cause, effects);
         }
     }
 }

@@ -110,7 +110,7 @@ static void reopen_below_target(struct engine *engine,
         struct trial *trial = sweep->trials.ptr[i - 1];
         if (trial->state == TRIAL_CANCELLED && trial->outside == 0 && !trial->replaced
             && trial->attempts < ATTEMPTS_MAX) {
-            engine_queue_again(engine, trial, false, cause, effects);
+            engine_queue_again(engine, trial, REQUEUE_AUTOMATIC, cause, effects);
         }
     }
 }

@@ -5,6 +5,7 @@
 
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/trials.h"
 #include "core/internal_sweep.h"
 #include "core/matrix_tags.h"
 #include "core/step_tags.h"
@@ -13,7 +14,7 @@ bool sweep_has_no_results(const struct sweep *sweep)
 {
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct trial *trial = sweep->trials.ptr[i];
-        if (trial->has_value || trial->live != NULL || trial->joined != NULL) {
+        if (trial->has_value || trial->live != NULL || trial_has_checkpoint(trial)) {
             return false;
         }
     }

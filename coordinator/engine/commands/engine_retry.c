@@ -165,16 +165,17 @@ queue_copy(struct engine *engine, const struct trial *trial, struct effects *eff
 static void queue_again(struct engine *engine,
                         struct sweep *sweep,
                         struct trial_list *trials,
-                        const char *cause,
+                        const struct ev_steer *steer,
                         struct effects *effects)
 {
+    enum requeue how = steer->trials.clean ? REQUEUE_CLEAN : REQUEUE_BY_USER;
     if (trials->len > 0 && sweep_state_is_final(sweep->state)) {
-        engine_reopen_sweep(engine, sweep, cause, effects);
+        engine_reopen_sweep(engine, sweep, steer->cause, effects);
     }
     /* Each goes to the head of the queue: the last one first. */
     for (size_t i = trials->len; i > 0; i--) {
         if (!trials->ptr[i - 1]->excluded) {
-            engine_queue_again(engine, trials->ptr[i - 1], true, cause, effects);
+            engine_queue_again(engine, trials->ptr[i - 1], how, steer->cause, effects);
         }
     }
     for (size_t i = 0; i < trials->len; i++) {
@@ -209,7 +210,7 @@ void engine_on_retry(struct engine *engine,
         return;
     }
     if (!retry->dry_run) {
-        queue_again(engine, sweep, &trials, steer->cause, effects);
+        queue_again(engine, sweep, &trials, steer, effects);
     }
     AUTO_JSON json_t *response =
         trials_response(sweep, &trials, "retried", retry->dry_run);

@@ -185,7 +185,9 @@ static const char *start_of(const struct trial *trial)
         return ", from its checkpoint";
     }
     if (trial->joined != NULL && trial->joined->from_scratch) {
-        return ", from scratch: the metrics reported before its checkpoint were lost";
+        return trial->joined->is_clean_retry ? ", from scratch, as requested"
+                                             : ", from scratch: the metrics reported "
+                                               "before its checkpoint were lost";
     }
     return trial->live->fresh
                ? ", from scratch: the agent that has its checkpoint was not available"

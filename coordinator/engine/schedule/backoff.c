@@ -16,6 +16,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/trials.h"
 
 /* What a doubling back-off grows to, unless the file says more to begin with. */
 #define BACKOFF_MS_MAX 60000
@@ -197,7 +198,7 @@ void past_add_evidence(const struct attempt *attempt,
     }
     AUTO_STRBUF struct strbuf all = STRBUF_INIT(CAUSE_BYTES_MAX);
     past_print(attempt->trial, attempt->agent, counted, &all);
-    if (counted == RETRY_PREEMPTED && attempt->trial->joined != NULL) {
+    if (counted == RETRY_PREEMPTED && trial_has_checkpoint(attempt->trial)) {
         strbuf_addf(
             &all,
             "%sits checkpoint did not advance: save more often, or use longer jobs",

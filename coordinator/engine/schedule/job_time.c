@@ -48,7 +48,7 @@ static int64_t expected_ms(const struct sweep *sweep)
 {
     int64_t longest_ms = sweep->durations.longest_ms;
     return longest_ms == 0 || sweep->spec->run.checkpoint == CHECKPOINT_PATH
-                   || sweep->server != NULL
+                   || sweep->saves_in_home || sweep->server != NULL
                ? 0
                : longest_ms + longest_ms / MARGIN_PARTS + START_MS;
 }

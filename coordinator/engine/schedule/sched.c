@@ -160,7 +160,7 @@ static bool has_no_checkpoint(const struct trial *trial)
 {
     const struct joined *joined = trial->joined;
     bool shared = trial->sweep->spec->run.checkpoint != CHECKPOINT_LOCAL;
-    return joined != NULL && joined->holder == NULL
+    return trial_has_checkpoint(trial) && joined->holder == NULL
            && !(shared && joined_has_points(joined));
 }
 
@@ -190,8 +190,10 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
 
 struct agent *trial_holder(const struct trial *trial)
 {
-    bool local = trial->sweep->spec->run.checkpoint == CHECKPOINT_LOCAL;
-    return local && trial->joined != NULL ? trial->joined->holder : NULL;
+    const struct joined *joined = trial->joined;
+    bool local = joined != NULL && !joined->is_in_home
+                 && trial->sweep->spec->run.checkpoint != CHECKPOINT_PATH;
+    return local ? joined->holder : NULL;
 }
 
 /* Gives the trial to the agent. An older attempt that is still suspect is lost by that;
@@ -250,7 +252,7 @@ static void assign(struct engine *engine,
                          .prefetch = prefetch,
                          .revision = revision->number,
                          .checkpoint =
-                             trial->sweep->spec->run.checkpoint != CHECKPOINT_NONE,
+                             revision->spec->run.checkpoint != CHECKPOINT_NONE,
                          .fresh = fresh,
                          .promotion = promotion },
     };
@@ -639,7 +641,9 @@ fill_prefetch(struct engine *engine, struct sweep *sweep, struct effects *effect
 {
     AUTO_VEC VEC(struct agent *) unfilled = { 0 };
     struct agent *agent = NULL;
-    bool local = sweep->spec->run.checkpoint == CHECKPOINT_LOCAL;
+    bool local =
+        sweep->spec->run.checkpoint == CHECKPOINT_LOCAL
+        || (sweep->spec->run.checkpoint == CHECKPOINT_AUTO && !sweep->saves_in_home);
     while ((agent = next_to_prefetch(engine, sweep)) != NULL) {
         if (prefetch_at(engine, sweep, agent, effects)) {
             continue;

@@ -43,7 +43,7 @@ bool attempt_may_return(const struct attempt *attempt)
     const struct trial *trial = attempt->trial;
     const struct sweep *sweep = trial->sweep;
     const struct stop_rule *rule = promoting_rule(&sweep->spec->stop);
-    if (attempt->stop_rung < 0 || rule == NULL || trial->joined == NULL
+    if (attempt->stop_rung < 0 || rule == NULL || !trial_has_checkpoint(trial)
         || sweep_state_is_final(sweep->state)) {
         return false;
     }

@@ -161,8 +161,10 @@ static void renew_curve(struct trial *trial, int64_t first_step)
     if (trial->curve != NULL) {
         trial->curve->line = (struct step_line){ .known = 0 };
     }
-    trial->curve_from = trial->resumed ? first_step : 0;
-    if (trial->resumed && trial->curve != NULL) {
+    bool continues =
+        trial->resumed || (trial->live != NULL && trial->live->may_continue);
+    trial->curve_from = continues ? first_step : 0;
+    if (continues && trial->curve != NULL) {
         curve_cut(trial->curve, first_step);
     }
 }
@@ -425,7 +427,9 @@ size_t trial_limits(const struct trial *trial,
     int64_t step = 0;
     double loss = (double)NAN;
     const struct curve nothing = { .len = 1, .steps = &step, .losses = &loss };
-    bool reported = trial->curve != NULL && trial->curve->len > 0;
+    bool is_undecided = trial->curve_old && trial->live != NULL
+                        && (trial->live->may_continue || !trial_has_checkpoint(trial));
+    bool reported = trial->curve != NULL && trial->curve->len > 0 && !is_undecided;
     struct prune_view view = view_of(trial);
     view.own = reported ? trial->curve : &nothing;
     view.newest = view.own->steps[view.own->len - 1];
@@ -474,6 +478,7 @@ static void send_stop(struct engine *engine,
                                             .only_unstarted =
                                                 stop.reason == STOP_RECALLED,
                                             .cause = mem_strdup(cause) } };
+    message.as.stop.discards_files = attempt_discards_files(attempt);
     engine_send(effects, attempt->agent->peer, message);
 }
 
@@ -699,6 +704,9 @@ static void ask_joined(const struct asking *asking, const struct sweep *sweep)
         const struct trial *trial = sweep->trials.ptr[i];
         size_t parts =
             trial->joined != NULL && has_curve(trial) ? trial->joined->parts.len : 0;
+        if (parts == 1 && trial->live != NULL && !trial_has_checkpoint(trial)) {
+            continue;
+        }
         for (size_t k = 0; k < parts; k++) {
             const struct joined_part *part = &trial->joined->parts.ptr[k];
             ask_for(

@@ -73,6 +73,9 @@ record_for(const struct trial *trial, struct attempt_key key, enum record_kind k
 const char *trial_fresh_cause(const struct trial *trial)
 {
     bool gap = trial->joined != NULL && trial->joined->from_scratch;
+    if (gap && trial->joined->is_clean_retry) {
+        return "starts from scratch: it was retried with --clean";
+    }
     return gap ? CAUSE_FROM_SCRATCH : CAUSE_FRESH;
 }
 
@@ -188,33 +191,10 @@ static enum trial_state state_after_failure(const struct engine *engine,
     return TRIAL_FAILED;
 }
 
-/* The i-th result that is gathered so far, over all attempts that the trial's live one
- * goes on from. */
-static bool result_so_far(const struct attempt *attempt,
-                          size_t i,
-                          double *value_out,
-                          int64_t *step_out)
-{
-    const struct trial *trial = attempt->trial;
-    const struct objective *of = results_at(trial->sweep->gathers->spec, i);
-    const struct joined *joined = trial->joined;
-    if (i == 0 && trial->sweep->spec->no_objective) {
-        *value_out = 0;
-        *step_out = 0;
-        return true;
-    }
-    if (joined != NULL) {
-        return joined_value(i == 0 ? joined : &joined->more[i - 1], of,
-                            joined->steps_counted || attempt->steps_counted, value_out,
-                            step_out);
-    }
-    return attempt_told(attempt, i, value_out, step_out);
-}
-
 static bool
 objective_so_far(const struct attempt *attempt, double *value_out, int64_t *step_out)
 {
-    return result_so_far(attempt, 0, value_out, step_out);
+    return attempt_result(attempt, 0, value_out, step_out);
 }
 
 /* Whether a value of the newest file's i-th result is unusable. Sweeps with earlier
@@ -235,7 +215,7 @@ static const char *result_missing(const struct attempt *attempt, double *value_o
     for (size_t i = 0; i < results_len(newest->spec); i++) {
         double value = 0;
         int64_t step = 0;
-        bool has = result_so_far(attempt, newest->from[i], &value, &step);
+        bool has = attempt_result(attempt, newest->from[i], &value, &step);
         if (!has || is_unusable(sweep, i, value)) {
             *value_out = has ? value : 0;
             return results_at(newest->spec, i)->metric;
@@ -286,30 +266,12 @@ static size_t list_results(const struct attempt *attempt, struct rec_result *lis
         int64_t step = 0;
         list[len].metric = of->metric;
         list[len].read = (uint32_t)objective_reads(of);
-        len += result_so_far(attempt, i, &list[len].value, &step)
+        len += attempt_result(attempt, i, &list[len].value, &step)
                        && !isnan(list[len].value)
                    ? 1
                    : 0;
     }
     return len;
-}
-
-/* An attempt that would give its trial a value counts as lost if reports that the value
- * depends on are missing. */
-static void
-judge_gap(const struct attempt *attempt, struct rec_ended *ended, struct strbuf *cause)
-{
-    const struct trial *trial = attempt->trial;
-    const struct joined *joined = trial->joined;
-    struct joined_gap gap;
-    if (joined == NULL || (ended->end != END_EXITED && ended->end != END_PRUNED)
-        || !joined_gap(joined, trial->sweep->gathers->spec,
-                       joined->steps_counted || attempt->steps_counted, &gap)) {
-        return;
-    }
-    ended->end = END_LOST;
-    ended->from_scratch = true;
-    joined_gap_print(&gap, cause);
 }
 
 /* A program may have been ended between its last checkpoint and the report after it,
@@ -471,7 +433,7 @@ static void judge_first_seed(const struct attempt *attempt, struct rec_ended *en
     double value = 0;
     bool has_diverged = result_missing(attempt, &value) != NULL && !isfinite(value);
     bool has_crashed = ended->end == END_FAILED && !ended->gpu_out_of_memory
-                       && attempt->seen.len > 0 && trial->joined == NULL;
+                       && attempt->seen.len > 0 && !trial_has_checkpoint(trial);
     if (has_diverged || has_crashed) {
         ended->has_value = true;
         ended->value = (double)NAN;
@@ -514,9 +476,11 @@ static void end_attempt(struct engine *engine,
     struct trial *trial = attempt->trial;
     struct sweep *sweep = trial->sweep;
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
+    AUTO_STRBUF struct strbuf gap = STRBUF_INIT(CAUSE_BYTES_MAX);
     attempt->steps_counted = ended.steps_counted;
+    continuation_see_end(engine, attempt, &ended, effects);
     engine_learn_space(engine, attempt, &ended, &why, effects);
-    judge_gap(attempt, &ended, &why);
+    judge_gap(attempt, &ended, &why, &gap);
     judge_whole_job(engine, attempt, &ended, &why);
     double value = 0;
     const char *missing =
@@ -528,11 +492,11 @@ static void end_attempt(struct engine *engine,
     judge_first_seed(attempt, &ended);
     ended.stop_undone = (attempt->stop == STOP_PRUNED || attempt->advice.stop)
                         && (ended.state == TRIAL_QUEUED || ended.state == TRIAL_FAILED);
-    if (why.len == 0 && cause != NULL) {
-        strbuf_adds(&why, cause);
-    }
+    strbuf_adds(&why, why.len == 0 && cause != NULL ? cause : "");
     strbuf_adds(&why, no_retry ? "; not tried again, by on_log" : "");
     past_add_evidence(attempt, &ended, &why);
+    strbuf_adds(&why, why.len > 0 && gap.len > 0 ? "; " : "");
+    strbuf_add_str(&why, strbuf_str(&gap));
     warn_of_lost_files(trial, &ended, &why);
     const struct agent *agent = attempt->agent;
     bool unprepared = ended.unprepared && ended.end == END_FAILED
@@ -568,10 +532,8 @@ static void end_attempt(struct engine *engine,
     if (cause_is(cause, CAUSE_NO_SPACE)) {
         kept_files_disk_full(engine, trial, lacked_space, cause, effects);
     }
-    if (ended.log_actions != 0) {
-        obey_log(engine, trial, agent, ended.log_actions,
-                 cause != NULL ? cause : "a line of its output", effects);
-    }
+    obey_log(engine, trial, agent, ended.log_actions,
+             text_or(cause, "a line of its output"), effects);
     if (trial->state == TRIAL_FAILED) {
         engine_on_trial_failed(engine, sweep, record.cause, effects);
     }
@@ -632,9 +594,11 @@ static struct rec_ended ended_from_report(const struct engine *engine,
     ended.value = 0;
     ended.step = 0;
     ended.gpu_mask = ended.gpu_mask != attempt->gpu_mask ? ended.gpu_mask : 0;
-    /* A local checkpoint that is left behind in each job gets the trial nowhere. */
+    /* A local checkpoint that is left behind in each job gets the trial nowhere, and
+     * neither does one that the program cannot resume from. */
     bool moved = attempt->fresh && trial_holder(attempt->trial) != NULL;
-    ended.advanced = !moved && has_advanced(attempt->trial, report);
+    ended.advanced =
+        !moved && !attempt->discards_resume && has_advanced(attempt->trial, report);
     ended.counts = !ended.advanced && end_counts(engine, attempt, report);
     return ended;
 }
@@ -651,7 +615,8 @@ static void take_fresh(struct engine *engine,
     if (fresh.started) {
         seq++;
         /* Else the end carries the start's time. */
-        if (!fresh.ended || trial->joined != NULL) {
+        if (!fresh.ended || trial_has_checkpoint(trial)
+            || (trial->joined != NULL && trial->joined->parts.len > 1)) {
             keep_started(engine, trial, report, seq, effects);
         }
     }
@@ -661,9 +626,11 @@ static void take_fresh(struct engine *engine,
         engine_take_params(engine, attempt, notes, effects);
     }
     if (report->points.len > fresh.point_from) {
+        struct rec_points points =
+            points_from(report, fresh.point_from, seq + 1, false);
+        continuation_see_points(engine, attempt, &points, effects);
         int64_t behind = trial_last_step(trial);
-        keep_points(engine, trial, report->key,
-                    points_from(report, fresh.point_from, seq + 1, false), effects);
+        keep_points(engine, trial, report->key, points, effects);
         engine_judge(engine, attempt, behind, report->judged, effects);
     }
     if (report->notes.len > fresh.note_from) {
@@ -698,7 +665,7 @@ static void take_superseded(struct engine *engine,
     /* A restarted agent makes up an end for an attempt whose exit it did not see. */
     const struct rec_ended *ended = &report->ended;
     bool seen = ended->end != END_LOST || ended->exit_status >= 0 || ended->signal != 0;
-    if (report->has_ended && seen && trial->joined != NULL
+    if (report->has_ended && seen && trial_has_checkpoint(trial)
         && joined_awaits(trial->joined, report->key.attempt)) {
         struct record record = record_for(trial, report->key, REC_LATE_END);
         record.as.ended = (struct rec_ended){ .end = ended->end,
@@ -720,8 +687,8 @@ bool checkpoint_is_over(const struct trial *trial, const struct agent *agent)
 {
     enum checkpoint_kind kind = trial->sweep->spec->run.checkpoint;
     bool is_back = trial->live != NULL && trial->live->agent == agent;
-    bool moved = kind == CHECKPOINT_LOCAL && !is_back && trial->joined != NULL
-                 && trial->joined->holder != NULL && trial->joined->holder != agent;
+    const struct agent *holder = trial_holder(trial);
+    bool moved = !is_back && holder != NULL && holder != agent;
     bool may_continue =
         trial->state == TRIAL_FAILED || trial->cut_by_stop || trial->stopped_alone;
     bool over = trial->runs != NULL /* its own run has finished */

@@ -97,6 +97,7 @@ static void part_started(struct joined *joined, uint32_t attempt, bool resumed)
 void joined_started(struct joined *joined, uint32_t attempt, bool resumed)
 {
     joined->from_scratch = joined->from_scratch && resumed;
+    joined->is_clean_retry &= joined->from_scratch;
     for (size_t i = 0; i <= joined->more_len; i++) {
         part_started(result_at(joined, i), attempt, resumed);
     }
@@ -521,6 +522,18 @@ static const struct joined_part *overtaker(const struct joined *joined,
     return NULL;
 }
 
+/* The history has one point only, as of a model's size. */
+static bool is_reported_once(const struct joined *joined)
+{
+    size_t points = 0;
+    for (size_t i = 0; i < joined->parts.len; i++) {
+        const struct joined_part *part = &joined->parts.ptr[i];
+        bool several = part->repeats || part->top_step != part->first_step;
+        points += !part->any ? 0u : several ? 2u : 1u;
+    }
+    return points == 1;
+}
+
 static bool seam_has_gap(const struct joined *joined,
                          struct seam seam,
                          bool steps_counted,
@@ -537,6 +550,12 @@ static bool seam_has_gap(const struct joined *joined,
         *gap_out = (struct joined_gap){
             .attempt = lost != NULL ? lost->attempt : 0,
             .restored = lost != NULL && lost->delivery == DELIVERY_RESTORED,
+            .is_suspected =
+                seam.after != NULL
+                && (steps_counted || !has_to || is_reported_once(joined)
+                    || (seam.before != NULL
+                        && distance(seam.before->top_step, seam.after->first_step)
+                               <= 1)),
             .has_from = seam.before != NULL,
             .from = seam.before != NULL ? seam.before->top_step : 0,
             .has_to = has_to,
@@ -562,8 +581,9 @@ static bool result_gap(const struct joined *joined,
             found = found
                     && (part->first_step > found_from
                         || restarts_steps(joined, part, steps_counted));
-            if (!found && !only_end) {
-                found = seam_has_gap(joined, seam, steps_counted, gap_out);
+            if ((!found || gap_out->is_suspected) && !only_end
+                && seam_has_gap(joined, seam, steps_counted, gap_out)) {
+                found = true;
                 found_from = seam.before != NULL ? seam.before->top_step : 0;
             }
             seam = (struct seam){ .before = part };
@@ -573,19 +593,8 @@ static bool result_gap(const struct joined *joined,
         }
     }
     bool silent = !joined->parts.ptr[joined->parts.len - 1].any;
-    return found || (silent && seam_has_gap(joined, seam, steps_counted, gap_out));
-}
-
-/* The history has one point only, as of a model's size. */
-static bool is_reported_once(const struct joined *joined)
-{
-    size_t points = 0;
-    for (size_t i = 0; i < joined->parts.len; i++) {
-        const struct joined_part *part = &joined->parts.ptr[i];
-        bool several = part->repeats || part->top_step != part->first_step;
-        points += !part->any ? 0u : several ? 2u : 1u;
-    }
-    return points == 1;
+    return (found && !gap_out->is_suspected)
+           || (silent && seam_has_gap(joined, seam, steps_counted, gap_out)) || found;
 }
 
 bool joined_gap(const struct joined *joined,
@@ -598,6 +607,7 @@ bool joined_gap(const struct joined *joined,
     }
     /* Reports arrive in order, so the objective's steps vouch for what is between. */
     struct joined_gap gap = { .metric = NULL };
+    bool found = false;
     bool whole = !result_gap(joined, false, steps_counted, &gap);
     for (size_t i = gathers->no_objective ? 1 : 0; i <= joined->more_len; i++) {
         const struct joined *result = i == 0 ? joined : &joined->more[i - 1];
@@ -606,11 +616,11 @@ bool joined_gap(const struct joined *joined,
             && result_gap(result, objective_reads(of) == READ_LAST, steps_counted,
                           &gap)) {
             gap.metric = of->metric;
-            *gap_out = gap;
-            return true;
+            *gap_out = !found || gap_out->is_suspected ? gap : *gap_out;
+            found = true;
         }
     }
-    return false;
+    return found;
 }
 
 void joined_gap_print(const struct joined_gap *gap, struct strbuf *out)
@@ -623,14 +633,14 @@ void joined_gap_print(const struct joined_gap *gap, struct strbuf *out)
         strbuf_addf(out, "%s before step %lld", gap->has_from ? " and" : "",
                     (long long)gap->to);
     }
+    const char *were = gap->is_suspected ? "may have been" : "were";
     if (gap->restored) {
         strbuf_adds(out, " are not in the backup that this home was restored from");
     } else if (gap->attempt != 0) {
-        strbuf_addf(out, " were lost with attempt %u", gap->attempt);
+        strbuf_addf(out, " %s lost with attempt %u", were, gap->attempt);
     } else {
-        strbuf_adds(out, " were lost with an earlier attempt");
+        strbuf_addf(out, " %s lost with an earlier attempt", were);
     }
-    strbuf_adds(out, ", so the trial cannot continue from its checkpoint");
 }
 
 /* ---- progress ---- */

@@ -4,14 +4,14 @@
  * An attempt that resumes from a checkpoint continues an earlier one. The trial's
  * history is then the newest attempt's points plus, from each earlier attempt, the
  * points below the first step of every later one. It reaches back to the newest attempt
- * that is known to have started without a checkpoint.
+ * that is known to have started over (continuation.c).
  *
- * It is kept for trials of sweeps with `run.checkpoint` until they finish or are
- * pruned. An attempt costs about 100 bytes. If the objective is the minimum or maximum
- * over all steps, it also stores up to JOINED_BEST_MAX points that improved on all
- * lower steps. Beyond that, older points are downsampled: a resume from far back may
- * then find a value slightly worse than the best one below its first step, but never
- * one that was not reported.
+ * With `run.checkpoint` it is kept until a trial finishes or is pruned, and otherwise
+ * only while the trial runs or is interrupted. An attempt costs about 100 bytes. If the
+ * objective is the minimum or maximum over all steps, it also stores up to
+ * JOINED_BEST_MAX points that improved on all lower steps. Beyond that, older points
+ * are downsampled: a resume from far back may then find a value slightly worse than the
+ * best one below its first step, but never one that was not reported.
  *
  * A lost attempt may have saved checkpoints beyond the points that arrived, even while
  * later attempts ran. joined_gap finds the missing steps that the value depends on.
@@ -82,11 +82,14 @@ struct joined {
     bool keeps_best;      /* since rules 4: only exact steps replace an earlier best */
     bool strays;          /* an attempt before the first part may still have saved */
     bool from_scratch; /* the checkpoint is unusable until an attempt starts without */
-    /* not recorded: */
-    bool has_files; /* an attempt left some */
-    bool let_go;    /* engine_promote.c: its agent was notified that its files are not
-                       needed */
-    bool waits;     /* sched.c: queued, waits for the holder … */
+    bool is_clean_retry; /* … because the user requested it */
+    bool has_directory;  /* of `run.checkpoint` */
+    bool is_in_home;     /* as in the holder's rec_started */
+                         /* not recorded: */
+    bool has_files;      /* an attempt left some */
+    bool let_go; /* engine_promote.c: its agent was notified that its files are not
+                    needed */
+    bool waits;  /* sched.c: queued, waits for the holder … */
     struct mono waits_until; /* … so long, then begins elsewhere */
 };
 
@@ -142,19 +145,21 @@ bool joined_value(const struct joined *joined,
 /* Points that a result depends on and that may have been lost. */
 struct joined_gap {
     const char *metric;
-    uint32_t attempt; /* that was given up; 0: one before the last fresh start */
-    bool restored;    /* the points are missing from a backup instead */
+    uint32_t attempt;  /* that was given up; 0: one before the last fresh start */
+    bool restored;     /* the points are missing from a backup instead */
+    bool is_suspected; /* the steps do not show whether any point is missing */
     bool has_from, has_to;
     int64_t from, to; /* the steps around the gap */
 };
 
-/* The first gap in any of the spec's results, once the newest attempt has ended. */
+/* The first gap in any of the spec's results, once the newest attempt has ended. One
+ * that is only suspected comes last. */
 bool joined_gap(const struct joined *joined,
                 const struct sweep_spec *gathers,
                 bool steps_counted,
                 struct joined_gap *gap_out);
 
-/* Appends "reports of 'loss' after step 2 were lost with attempt 1, …". */
+/* Appends "reports of 'loss' after step 2 were lost with attempt 1". */
 void joined_gap_print(const struct joined_gap *gap, struct strbuf *out);
 
 /* Whether the attempt left the checkpoint further than it found it, by its steps of the

@@ -34,6 +34,35 @@ static uint32_t trials_kept(const struct sweep *sweep)
     return spec->keep_files.best > 0 ? spec->keep_files.best : 1;
 }
 
+bool attempt_discards_files(const struct attempt *attempt)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    const struct sweep_spec *spec = sweep->spec;
+    if (attempt->stop != STOP_PRUNED || attempt_may_return(attempt)
+        || sweep->best == NULL) {
+        return false;
+    }
+    uint32_t kept = trials_kept(sweep);
+    for (size_t i = 0; i < spec->artifacts_len; i++) {
+        const struct artifact_rule rule = keep_rule_at(sweep, i);
+        if (rule.keep != KEEP_BEST) {
+            return false;
+        }
+        kept = rule.keep_len > kept ? rule.keep_len : kept;
+    }
+    double value = 0;
+    int64_t step = 0;
+    if (!objective_keeps_best(&spec->objective)
+        || !attempt_result(attempt, 0, &value, &step)) {
+        return true;
+    }
+    /* The winner's model matters even if the program stores it elsewhere. */
+    kept = kept > 0 ? kept : 1;
+    return results_len(spec) == 1 && sweep->leaders.len >= kept
+           && objective_better(&spec->objective, sweep->leaders.ptr[kept - 1]->value,
+                               value);
+}
+
 /* ---- the ranking ---- */
 
 struct ranking_draft {

@@ -20,16 +20,19 @@
 static void queue(struct engine *engine,
                   const struct trial *trial,
                   enum trial_state state,
-                  bool by_user,
+                  enum requeue how,
                   const char *cause,
                   struct effects *effects)
 {
-    struct record record = { .kind = REC_TRIAL_STATE,
-                             .key = { .sweep = trial->sweep->key,
-                                      .trial = trial->number },
-                             .run_key = trial->run_key,
-                             .cause = cause,
-                             .as.trial_state = { .state = state, .by_user = by_user } };
+    struct record record = {
+        .kind = REC_TRIAL_STATE,
+        .key = { .sweep = trial->sweep->key, .trial = trial->number },
+        .run_key = trial->run_key,
+        .cause = cause,
+        .as.trial_state = { .state = state,
+                            .by_user = how != REQUEUE_AUTOMATIC,
+                            .from_scratch = how == REQUEUE_CLEAN }
+    };
     engine_emit(engine, effects, &record);
 }
 
@@ -310,7 +313,7 @@ void engine_fail_queued(struct engine *engine,
                         struct effects *effects)
 {
     bool retried = trial->retried;
-    queue(engine, trial, TRIAL_FAILED, false, cause, effects);
+    queue(engine, trial, TRIAL_FAILED, REQUEUE_AUTOMATIC, cause, effects);
     engine_run_over(engine, trial, retried, effects);
     engine_check_failures(engine, trial->sweep, effects);
 }
@@ -393,10 +396,12 @@ static void recount_runs(struct engine *engine,
         const struct trial *run = trial_run_at(trial, i);
         has_changed |= run_counts(run, was) != run_counts(run, spec);
         if (is_restored(run, was, spec)) {
-            queue(engine, run, TRIAL_QUEUED, true, "its seed was restored", effects);
+            queue(engine, run, TRIAL_QUEUED, REQUEUE_BY_USER, "its seed was restored",
+                  effects);
         } else if (run->state == TRIAL_QUEUED && run->live == NULL
                    && !run_counts(run, spec)) {
-            queue(engine, run, TRIAL_CANCELLED, true, "its seed was removed", effects);
+            queue(engine, run, TRIAL_CANCELLED, REQUEUE_BY_USER, "its seed was removed",
+                  effects);
             has_changed = true;
         }
     }
@@ -488,16 +493,17 @@ bool trial_has_lost_runs(const struct trial *trial, unsigned states)
 
 void engine_queue_again(struct engine *engine,
                         const struct trial *trial,
-                        bool by_user,
+                        enum requeue how,
                         const char *cause,
                         struct effects *effects)
 {
+    bool by_user = how != REQUEUE_AUTOMATIC;
     if (trial->runs == NULL) {
-        queue(engine, trial, TRIAL_QUEUED, by_user, cause, effects);
+        queue(engine, trial, TRIAL_QUEUED, how, cause, effects);
         return;
     }
     if (trial->state != TRIAL_FINISHED) {
-        queue(engine, trial, TRIAL_RUNNING, by_user, cause, effects);
+        queue(engine, trial, TRIAL_RUNNING, how, cause, effects);
     }
     for (size_t i = 0; i < trial->runs->more.len; i++) {
         const struct trial *run = trial->runs->more.ptr[i];
@@ -505,7 +511,7 @@ void engine_queue_again(struct engine *engine,
             run->state == TRIAL_CANCELLED || (by_user && run->state == TRIAL_FAILED);
         if (missing && run->attempts < ATTEMPTS_MAX
             && run_counts(run, trial->sweep->spec)) {
-            queue(engine, run, TRIAL_QUEUED, by_user, cause, effects);
+            queue(engine, run, TRIAL_QUEUED, how, cause, effects);
         }
     }
     if (by_user && can_retry_first_run(trial)) {

@@ -141,6 +141,11 @@ void attempt_undo_stop(const struct attempt *attempt);
 void trial_end_curve(struct trial *trial);
 /* Another attempt may resume from its checkpoint. */
 bool trial_may_resume(const struct trial *trial);
+/* Whether it has a directory of `run.checkpoint` that it may resume from. */
+static inline bool trial_has_checkpoint(const struct trial *trial)
+{
+    return trial->joined != NULL && trial->joined->has_directory;
+}
 /* The last step of its curve; -1: none. */
 int64_t trial_last_step(const struct trial *trial);
 /* The pruner's verdict on the trial if its curve ended at index `at`; judged: as in
@@ -275,11 +280,16 @@ enum err_code sweep_check_seeds(const struct sweep *sweep,
                                 struct err *err);
 /* Whether it has finished, but has repeats to retry in one of these states (bits). */
 bool trial_has_lost_runs(const struct trial *trial, unsigned states);
+enum requeue {
+    REQUEUE_AUTOMATIC,
+    REQUEUE_BY_USER,
+    REQUEUE_CLEAN /* by the user, without its checkpoint */
+};
 /* Requeues such a trial, or a failed or cancelled one. If its first run finished,
  * requeues only the cancelled repeats and, with `by_user`, the failed ones. */
 void engine_queue_again(struct engine *engine,
                         const struct trial *trial,
-                        bool by_user,
+                        enum requeue how,
                         const char *cause,
                         struct effects *effects);
 /* Completes the trials whose failed repeats no longer wait for a second node. */
@@ -341,6 +351,8 @@ void keep_decide(struct engine *engine,
 
 bool keeps_work_files(const struct revision *revision);
 bool keeps_checkpoints(const struct sweep_spec *spec);
+/* Whether its files would be neither kept nor resumed if it ended as pruned now. */
+bool attempt_discards_files(const struct attempt *attempt);
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects);
@@ -363,5 +375,29 @@ void keep_forward_warnings(struct engine *engine,
                            const struct trial *trial,
                            const struct rec_notes *notes,
                            struct effects *effects);
+
+/* ---- continuation.c: whether an attempt continues its trial's curve. */
+
+/* Before these points of the live attempt are recorded. */
+void continuation_see_points(struct engine *engine,
+                             const struct attempt *attempt,
+                             const struct rec_points *points,
+                             struct effects *effects);
+/* Before its end is judged. */
+void continuation_see_end(struct engine *engine,
+                          const struct attempt *attempt,
+                          const struct rec_ended *ended,
+                          struct effects *effects);
+/* The i-th gathered result so far, over all attempts that the live one continues. */
+bool attempt_result(const struct attempt *attempt,
+                    size_t i,
+                    double *value_out,
+                    int64_t *step_out);
+/* An attempt that would give its trial a value counts as lost if missing reports could
+ * change the winner. Other gaps add a warning. */
+void judge_gap(const struct attempt *attempt,
+               struct rec_ended *ended,
+               struct strbuf *cause,
+               struct strbuf *warning);
 
 #endif

@@ -132,10 +132,32 @@ static void fixed_parameters_are_part_of_the_program(void **state)
     }
 }
 
+static void checkpoints_can_only_be_turned_on(void **state)
+{
+    UNUSED(state);
+    static const char *const kinds[] = { "none", "auto", "local", "{path: a}",
+                                         "{path: b}" };
+    struct sweep_spec *specs[ARRAY_LEN(kinds)];
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        AUTO_FREE char *text = mem_printf(
+            BASE "space: {x: [p, q], d: [a]}\nrun: {checkpoint: %s}", kinds[i]);
+        specs[i] = spec_rig_must(text, NULL);
+        for (size_t k = 0; k < i; k++) {
+            assert_int_equal(sweep_spec_change(specs[k], specs[i]).kind,
+                             k == 0 ? CHANGE_OPERATION : CHANGE_FIXED);
+            assert_int_equal(sweep_spec_change(specs[i], specs[k]).kind, CHANGE_FIXED);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+        sweep_spec_destroy(specs[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(every_key_in_every_state),
+        TEST(checkpoints_can_only_be_turned_on),
         TEST(other_facts),
         TEST(fixed_parameters_are_part_of_the_program),
     };

@@ -167,7 +167,7 @@ static void test_a_finished_sweep_is_submitted_again(void **state)
     /* Another search, or the same with other settings. */
     expect_again(HEAD N("[0, 999]") TRIALS("4"), "created", 1);
     expect_again(HEAD N("[0, 1000]") TRIALS("3") "run: {parallel: 2}\n", "created", 1);
-    expect_again(HEAD N("[0, 1000]") TRIALS("4") "run: {checkpoint: local}\n",
+    expect_again(HEAD N("[0, 1000]") TRIALS("3") "run: {checkpoint: local}\n",
                  "created", 1);
 }
 
@@ -502,8 +502,6 @@ static void test_refused_edits_change_nothing(void **state)
           "objective: {metric: acc, goal: max, read: best}\n" N("[0, 1000]")
               TRIALS("3"),
           ERR_STATE, "'objective.read' cannot be edited" },
-        { HEAD N("[0, 1000]") TRIALS("3") "run: {checkpoint: local}\n", ERR_STATE,
-          "'run.checkpoint' cannot be edited" },
         { HEAD N("[9, 1]") TRIALS("3"), ERR_INVALID, "new.yaml:" },
         { HEAD N("[0, 9]"), ERR_INVALID, "would never finish" },
         { HEAD N("[0, 9]") TRIALS("3") "enqueue: [{n: 10}]\n", ERR_INVALID, "[0, 9]" },

@@ -165,6 +165,37 @@ static void resume_after_loss(struct story *story, const char *file)
     start(story, true);
 }
 
+static void
+assert_warned(struct story *story, const struct rec_ended *ended, double value)
+{
+    assert_non_null(
+        strstr(last_of(story, REC_ENDED)->cause, "that of the other reports"));
+    assert_finished(story, ended, value);
+}
+
+static void use_rules(struct story *story, uint32_t rules)
+{
+    for (size_t i = 0; i < story->rig.records.len; i++) {
+        if (story->rig.records.ptr[i]->kind == REC_SWEEP_CREATED) {
+            story->rig.records.ptr[i]->as.sweep_created.rules = rules;
+        }
+    }
+    rig_restart(&story->rig);
+}
+
+/* As resume_after_loss, under rules that rerun a trial on suspicion. */
+static void resume_with_rules_9(struct story *story)
+{
+    *story = (struct story){ .attempt = 0 };
+    rig_init(&story->rig);
+    rig_submit(&story->rig, BEST);
+    use_rules(story, 9);
+    start(story, false);
+    steps(story, 0, 2, 1);
+    lose(story);
+    start(story, true);
+}
+
 static void test_silent_attempt(void **state)
 {
     UNUSED(state);
@@ -248,6 +279,11 @@ static void test_rest_of_a_step(void **state)
     resume_after_loss(&story, BEST);
     steps(&story, 3, 3, 1);
     steps(&story, 3, 19, 1);
+    assert_warned(&story, exits(&story), 81);
+
+    resume_with_rules_9(&story);
+    steps(&story, 3, 3, 1);
+    steps(&story, 3, 19, 1);
     assert_rerun(&story, exits(&story), "after step 2");
 }
 
@@ -313,6 +349,10 @@ static void test_counted_steps(void **state)
     struct story story;
     const struct rec_ended counted = { .end = END_EXITED, .steps_counted = true };
     resume_after_loss(&story, BEST);
+    steps(&story, 0, 5, 1);
+    assert_warned(&story, end(&story, counted), 95);
+
+    resume_with_rules_9(&story);
     steps(&story, 0, 5, 1);
     assert_rerun(&story, end(&story, counted), "after step 2");
 
@@ -476,10 +516,104 @@ static void test_first_steps_are_missing(void **state)
     assert_rerun(&story, exits(&story), "'loss'");
 }
 
+/* Its best value is the first one. */
+#define EARLY_BEST                                                                     \
+    "sweep: 1\nname: s\ncommand: 'true {n}'\nspace: {n: {int: [0, 100000]}}\n"         \
+    "budget: {trials: 1}\nobjective: {metric: loss, goal: max, read: best}\n"
+#define AUTO EARLY_BEST "run: {checkpoint: auto}\n"
+
+static void test_steps_decide(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    for (int i = 0; i < 8; i++) {
+        bool continues = i & 1;
+        begin(&story,
+              i & 2 ? FILE_WITH("objective: {metric: loss, goal: max, read: best}", "")
+                    : EARLY_BEST);
+        steps(&story, 10, 50, 10);
+        preempted(&story, true);
+        start(&story, false); /* a silent attempt changes nothing */
+        end(&story, (struct rec_ended){ .end = END_CANCELLED });
+        if (i & 4) {
+            rig_restart_stored(&story.rig);
+        }
+        start(&story, false);
+        steps(&story, continues ? 50 : 11, 80, 10);
+        assert_int_equal(story.rig.warning == NULL, continues);
+        assert_non_null(strstr(last_of(&story, REC_STARTED)->cause,
+                               continues ? "at step 50" : "trained again"));
+        assert_finished(&story, exits(&story), continues ? 90 : 89);
+    }
+}
+
+static void test_ignored_checkpoint(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    resume_after_loss(&story, BEST);
+    steps(&story, 0, 19, 1);
+    const struct rec_ended *ended = exits(&story);
+    assert_non_null(strstr(story.rig.warning, "run.resume"));
+    assert_finished(&story, ended, 81);
+
+    resume_after_loss(&story, BEST); /* restarted by its agent, in job after job */
+    steps(&story, 0, 1, 1);
+    end(&story, (struct rec_ended){ .end = END_CANCELLED });
+    start(&story, false);
+    steps(&story, 0, 2, 1);
+    assert_true(preempted(&story, true)->counts);
+    rig_fini(&story.rig);
+}
+
+static void test_clean_retry(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    for (int clean = 0; clean < 2; clean++) {
+        begin(&story, BEST);
+        assert_int_equal(end(&story, (struct rec_ended){ .end = END_FAILED })->state,
+                         TRIAL_FAILED);
+        rig_step(&story.rig, (struct event){ .kind = EV_STEER,
+                                             .as.steer = { .verb = STEER_RETRY,
+                                                           .sweep = "s",
+                                                           .trials.clean = clean } });
+        rig_restart(&story.rig);
+        start(&story, !clean);
+        assert_int_equal(last_of(&story, REC_ASSIGNED)->as.assigned.fresh, clean);
+        rig_fini(&story.rig);
+    }
+}
+
+static void test_files_in_the_home(void **state)
+{
+    UNUSED(state);
+    for (int is_in_home = 0; is_in_home < 2; is_in_home++) {
+        struct story story = { .attempt = 1 };
+        rig_init(&story.rig);
+        rig_submit(&story.rig, AUTO);
+        connect_agent(&story, 1);
+        report_entry(
+            &story, 1,
+            (struct report){ .has_started = true,
+                             .started = { .time_ms = 1, .is_in_home = is_in_home } });
+        preempted(&story, true);
+        connect_agent(&story, 2);
+        const struct record *last = last_of(&story, REC_ASSIGNED);
+        assert_int_equal(last->key.attempt == 2 && !last->as.assigned.fresh,
+                         is_in_home);
+        rig_fini(&story.rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_silent_attempt),
+        TEST(test_steps_decide),
+        TEST(test_ignored_checkpoint),
+        TEST(test_clean_retry),
+        TEST(test_files_in_the_home),
         TEST(test_it_fails_without_retries),
         TEST(test_gap_in_the_middle),
         TEST(test_steps_far_apart),

@@ -301,7 +301,7 @@ static void what_it_needs_is_said(void **state)
 {
     UNUSED(state);
     static const char *const cases[][2] = {
-        { HEAD PROMOTE "budget: {trials: 3}\n", "add 'run: {checkpoint: local}'" },
+        { HEAD PROMOTE "budget: {trials: 3}\n", "add 'run: {checkpoint: auto}'" },
         { HEAD
           "stop: {pruner: any, of: [{pruner: asha, mode: promote}, {pruner: asha}]}\n"
           "run: {checkpoint: local}\nbudget: {trials: 3}\n",

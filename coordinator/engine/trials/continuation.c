@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* continuation.c – decides by its steps whether an attempt continues its trial's curve,
+ * and whether a gap in that curve matters.
+ *
+ * A program may resume from a directory of its own, or ignore the files that it is
+ * given. Counted steps begin at 0 without such files, so they never seem to continue.
+ * The decision is recorded (core/continuation.h), because a restart replays points only
+ * after all other records. */
+#include "coordinator/engine/trials/trials.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "coordinator/engine/apply/apply.h"
+
+/* The steps of the objective before the live attempt. */
+struct earlier_steps {
+    bool any;
+    int64_t first, second, top; /* as in joined_part */
+};
+
+static struct earlier_steps earlier_steps_of(const struct joined *joined)
+{
+    struct earlier_steps steps = { .any = false };
+    for (size_t i = 0; i + 1 < joined->parts.len; i++) {
+        const struct joined_part *part = &joined->parts.ptr[i];
+        if (part->any && (!steps.any || part->first_step < steps.first)) {
+            steps.first = part->first_step;
+            steps.second = part->second_step;
+        }
+        steps.top =
+            part->any && part->top_step > steps.top ? part->top_step : steps.top;
+        steps.any |= part->any;
+    }
+    return steps;
+}
+
+static bool continues_at(struct earlier_steps earlier, int64_t step)
+{
+    /* A program that reports by the clock does not begin at the same step twice. */
+    return earlier.any && step > earlier.first && step >= earlier.second;
+}
+
+static void amend_start(struct engine *engine,
+                        const struct attempt *attempt,
+                        bool resumed,
+                        const char *cause,
+                        struct effects *effects)
+{
+    struct record record = { .kind = REC_STARTED,
+                             .key = attempt_key_of(attempt),
+                             .run_key = attempt->trial->run_key,
+                             .cause = cause,
+                             .as.started.resumed = resumed };
+    engine_emit(engine, effects, &record);
+}
+
+/* Returns the cause for the trial's history (mem_free), or NULL if it repeats no more
+ * than the one step that a resume may repeat too. */
+static char *report_restart(const struct attempt *attempt, struct effects *effects)
+{
+    const struct trial *trial = attempt->trial;
+    struct sweep *sweep = trial->sweep;
+    struct earlier_steps earlier = earlier_steps_of(trial->joined);
+    if (earlier.top <= earlier.first) {
+        return NULL;
+    }
+    char *cause =
+        mem_printf("trained again from the start, although it had reached step %lld",
+                   (long long)earlier.top);
+    bool had_failed = trial->last_end == END_FAILED || trial->last_end == END_EXITED
+                      || trial->last_end == END_OOM;
+    if (!sweep->restart_warned && !had_failed) {
+        const char *advice =
+            !trial_has_checkpoint(trial)
+                ? "if the program can resume, add 'checkpoint: auto' to 'run'"
+            : attempt->fresh ? "keep checkpoints in a directory that all agents share"
+                             : "check that the program loads its checkpoint, or add "
+                               "its option for that to 'run.resume'";
+        sweep->restart_warned = true;
+        engine_warn(
+            effects, sweep->holder,
+            mem_printf(
+                "trial %u of sweep '%s' %s: %s (see `winnow docs guides/checkpoints`)",
+                run_of_number(trial->number).trial, sweep->spec->name, cause, advice));
+    }
+    return cause;
+}
+
+void continuation_see_points(struct engine *engine,
+                             const struct attempt *attempt,
+                             const struct rec_points *points,
+                             struct effects *effects)
+{
+    const char *metric = attempt->trial->sweep->gathers->spec->objective.metric;
+    for (size_t i = 0; attempt->may_continue && i < points->len; i++) {
+        if (strcmp(points->names[points->name[i]], metric) == 0) {
+            int64_t step = points->step[i];
+            bool continues =
+                continues_at(earlier_steps_of(attempt->trial->joined), step);
+            AUTO_FREE char *cause =
+                continues ? mem_printf("resumed from files of its own, at step %lld",
+                                       (long long)step)
+                          : report_restart(attempt, effects);
+            amend_start(engine, attempt, continues, cause, effects);
+        }
+    }
+}
+
+void continuation_see_end(struct engine *engine,
+                          const struct attempt *attempt,
+                          const struct rec_ended *ended,
+                          struct effects *effects)
+{
+    const struct trial *trial = attempt->trial;
+    const struct joined *joined = trial->joined;
+    if (trial->sweep->rules < 10 || !(attempt->may_continue || trial->resumed)) {
+        return;
+    }
+    struct earlier_steps earlier = earlier_steps_of(joined);
+    const struct joined_part *own = &joined->parts.ptr[joined->parts.len - 1];
+    if (attempt->may_continue) {
+        bool was_done =
+            earlier.any && ended->end == END_EXITED && !joined->has_directory
+            && (trial->last_end == END_PREEMPTED || trial->last_end == END_LOST);
+        amend_start(engine, attempt, earlier.any, was_done ? "had no steps left" : NULL,
+                    effects);
+    } else if (own->any && own->first_step <= earlier.first
+               && own->second_step <= earlier.second && own->top_step > own->first_step
+               && ended->end != END_LOST && ended->end != END_CANCELLED
+               && !ended->steps_counted && !joined->steps_counted) {
+        /* Its points have replaced the earlier ones. Only its last report shows that
+         * their steps were not counted. */
+        AUTO_FREE char *cause = report_restart(attempt, effects);
+        if (cause != NULL) {
+            amend_start(engine, attempt, true, cause, effects);
+        }
+    }
+}
+
+bool attempt_result(const struct attempt *attempt,
+                    size_t i,
+                    double *value_out,
+                    int64_t *step_out)
+{
+    const struct trial *trial = attempt->trial;
+    const struct objective *of = results_at(trial->sweep->gathers->spec, i);
+    const struct joined *joined = trial->joined;
+    if (i == 0 && trial->sweep->spec->no_objective) {
+        *value_out = 0;
+        *step_out = 0;
+        return true;
+    }
+    if (joined != NULL && (joined->has_directory || trial->resumed)) {
+        return joined_value(i == 0 ? joined : &joined->more[i - 1], of,
+                            joined->steps_counted || attempt->steps_counted, value_out,
+                            step_out);
+    }
+    return attempt_told(attempt, i, value_out, step_out);
+}
+
+/* Missing values are assumed to beat the trial's best one by no more than the values
+ * around them differ from it. */
+static bool could_win(const struct attempt *attempt, const struct joined_gap *gap)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    const struct objective *objective = &sweep->spec->objective;
+    const struct joined *joined = attempt->trial->joined;
+    double value = 0;
+    int64_t step = 0;
+    if (sweep->best == NULL || results_len(sweep->spec) > 1
+        || attempt->trial->of != NULL || !gap->has_from || !gap->has_to
+        || !attempt_result(attempt, 0, &value, &step)) {
+        return true;
+    }
+    double margin = 0;
+    for (size_t i = 0; i < joined->parts.len; i++) {
+        const struct joined_part *part = &joined->parts.ptr[i];
+        margin = part->any ? fmax(margin, fabs(part->last - value)) : margin;
+        if (part->first_step >= gap->to && part->best.len > 0) {
+            margin = fmax(margin, fabs(part->best.ptr[0].value - value));
+        }
+    }
+    return !(objective_loss(objective, value) - margin
+             > objective_loss(objective, sweep->best->value));
+}
+
+void judge_gap(const struct attempt *attempt,
+               struct rec_ended *ended,
+               struct strbuf *cause,
+               struct strbuf *warning)
+{
+    const struct sweep *sweep = attempt->trial->sweep;
+    const struct joined *joined = attempt->trial->joined;
+    struct joined_gap gap;
+    if (joined == NULL || (ended->end != END_EXITED && ended->end != END_PRUNED)
+        || !joined_gap(joined, sweep->gathers->spec,
+                       joined->steps_counted || attempt->steps_counted, &gap)) {
+        return;
+    }
+    gap.is_suspected &= sweep->rules >= 10;
+    /* A program with a directory of its own cannot be made to start over. */
+    if (sweep->rules >= 10
+        && (gap.is_suspected || !joined->has_directory || !could_win(attempt, &gap))) {
+        joined_gap_print(&gap, warning);
+        strbuf_adds(warning, ", so the value is that of the other reports");
+        return;
+    }
+    ended->end = END_LOST;
+    ended->from_scratch = true;
+    joined_gap_print(&gap, cause);
+    strbuf_adds(cause, ", so the trial cannot continue from its checkpoint");
+}

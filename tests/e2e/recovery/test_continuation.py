@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The reported steps decide whether a trial's attempts make one curve."""
+
+import csv
+import os
+
+from lab import equal, main
+
+# Its first attempt fails after epoch 3.
+TRAIN = """dir=${WINNOW_CHECKPOINT_DIR:-$1}
+for epoch in $(seq $(($(cat $dir/done 2>/dev/null) + 1)) 5); do
+    %s
+    echo $epoch >$dir/done
+    [ $epoch.$WINNOW_ATTEMPT != 3.1 ] || exit 1
+done
+"""
+PRINT = 'echo "Epoch: [$epoch]"; echo "val_loss: $epoch.$WINNOW_ATTEMPT"'
+APPEND = '[ $epoch != 1 ] || echo epoch,val_loss >{0}; echo $epoch,$epoch.$WINNOW_ATTEMPT >>{0}'
+JOINED, AGAIN = [1.1, 2.1, 3.1, 4.2, 5.2], [1.2, 2.2, 3.2, 4.2, 5.2]
+LOCAL = ["--slots", "1", "--http", "none"]
+SAVES = "run: {checkpoint: local}\n"
+
+
+def run(lab, more="", report=PRINT, status=1):
+    lab.write("p/t.sh", TRAIN % report)
+    lab.write("p/s.yaml", f"sweep: 1\nname: s\ncommand: sh t.sh {lab.folder} {{x}}\nspace: {{x: [a]}}\n"
+              f"objective: {{metric: val_loss, read: best}}\nsearch: {{sampler: grid}}\n{more}")
+    return lab.winnow("run", "p/s.yaml", *LOCAL, status=status)
+
+
+def retry(lab, *options):
+    lab.winnow("retry", "s", *options)
+    lab.winnow("resume", "s", *LOCAL)
+
+
+def curve(lab, *options):
+    rows = csv.DictReader(lab.winnow("metrics", "s/0", "val_loss", "-o", "csv", *options).out.splitlines())
+    return [float(row["value"]) for row in rows]
+
+
+def check(lab, expected):
+    equal((curve(lab), lab.json("show", "s/0")["value"]), (expected, expected[0]))
+    lab.check_replay()
+
+
+def own_directory_after_a_silent_attempt(lab):
+    run(lab, "run: {retry: {failed: 2, backoff: 0s}}\n", "[ $WINNOW_ATTEMPT != 2 ] || exit 1; " + PRINT, 0)
+    check(lab, [1.1, 2.1, 3.1, 4.3, 5.3])
+
+
+def starting_over(lab):
+    run(lab, "run: {retry: {failed: 1, backoff: 0s}}\n", PRINT + "; dir=$WINNOW_TMP", 0)
+    check(lab, AGAIN)
+    assert "attempt 2 trained again from the start" in lab.winnow("explain", "s/0").out
+
+
+def edited_code(lab, options=(), expected=JOINED):
+    run(lab, SAVES)
+    lab.write("p/t.sh", TRAIN % PRINT + "true\n")
+    retry(lab, *options)
+    check(lab, expected)
+    best = lab.winnow("best", "s")
+    equal("trial 0 resumed with edited code" in " ".join((best.out + best.err).split()), not options)
+    equal("winnow.code.resumed_from" in lab.json("show", "s/0")["tags"], not options)
+
+
+def clean_retry(lab):
+    edited_code(lab, ["--clean"], AGAIN)
+
+
+def appended_file(lab, report=APPEND.format("m.csv")):
+    run(lab, SAVES + "metrics: [{csv: m.csv}]\n", report)
+    retry(lab)
+    check(lab, JOINED)
+    equal(curve(lab, "--attempt", "all"), JOINED)
+
+
+def rewritten_file(lab):
+    appended_file(lab, APPEND.format("all") + "; : >m.csv; sleep 0.3; cat all >m.csv")
+
+
+def removal_takes_the_homes_checkpoints(lab):
+    run(lab, report="echo val_loss=1; exit", status=0)
+    directory = os.path.join(lab.home, "checkpoints", lab.json("show", "s")["id"])
+    os.makedirs(directory + "/0.files")
+    lab.winnow("rm", "s", "--yes")
+    assert not os.path.exists(directory)
+
+
+main(own_directory_after_a_silent_attempt, starting_over, edited_code, clean_retry, appended_file,
+     rewritten_file, removal_takes_the_homes_checkpoints)
