@@ -269,6 +269,10 @@ static void print_note(const char *note, size_t room, struct strbuf *out)
 
 static size_t row_len(const struct draft_row *row)
 {
+    const char *last_line = strrchr(row->value, '\n');
+    if (last_line != NULL && row->note[0] != '\0') {
+        return strlen(last_line + 1);
+    }
     return strlen(row->name) + strlen(row->value) + (row->value[0] != '\0' ? 2 : 0);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* frameworks.c – what jsonargparse, Lightning, Hydra and Hugging Face's Trainer need in
- * a sweep: a directory for each attempt, evaluation, and a logger that winnow can read.
+ * a sweep: a directory for each run, evaluation, and a logger that winnow can read.
  */
 #include "client/init/internal.h"
 
@@ -42,7 +42,7 @@ static void assign(struct inference *init, const char *flag, const char *value)
     settings_add(&init->settings, &fresh)->assigned = value;
 }
 
-/* Assigns a directory for each attempt, below the current value if `keeps` allows. */
+/* Assigns a directory for each run, below the current value if `keeps` allows. */
 static const char *
 assign_directory(struct inference *init, const char *flag, bool keeps)
 {
@@ -50,10 +50,10 @@ assign_directory(struct inference *init, const char *flag, bool keeps)
     while (str_ends(base, STR_LIT("/"))) {
         base.len--;
     }
+    keeps =
+        keeps && base.len > 0 && !str_eq_c(base, ".") && !contains_any(base, "{|}|$|~");
     const char *directory =
-        keeps && base.len > 0 && !str_eq_c(base, ".") && !contains_any(base, "{|}|$|~")
-            ? draft_keep(&init->draft, "%.*s/" ATTEMPT_NAME, STR_ARG(base))
-            : ATTEMPT_DIRECTORY;
+        outputs_unique(init, keeps ? base : STR_LIT("outputs"), '/');
     assign(init, flag, directory);
     return directory;
 }
@@ -146,6 +146,9 @@ bool frameworks_read_jsonargparse(struct inference *init)
     if (init->is_lightning_unstarted) {
         take_named_files(init);
         find_option(init, "trainer.default_root_dir");
+        if (str_eq_c(str_from(given_first_word(&init->program)), "fit")) {
+            find_option(init, "ckpt_path")->description = "checkpoint to resume from";
+        }
         vec_push(
             &init->draft.command_notes, DRAFT_CHECK
             "the program did not start, so settings and loggers that are not in its "

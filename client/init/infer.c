@@ -204,6 +204,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     }
     facts_find_uses(init);
     observed_settings(init);
+    resume_find(init);
     frameworks_prepare(init);
     outputs_separate(init);
     if (command_ranges_assign(init, err) != ERR_OK) {
@@ -267,6 +268,7 @@ draft_mlproject(struct inference *init, const char *path, struct err *err)
     read_entry_source(init, directory, strbuf_str(&command));
     facts_describe(init);
     facts_find_uses(init);
+    resume_find(init);
     char *AUTO_FREE real = NULL;
     if (command_ranges_assign(init, err) != ERR_OK
         || fsx_real_path(directory, &real, err) != ERR_OK) {
@@ -290,12 +292,12 @@ static void draft_run(struct inference *init)
         json_object_get(json_array_get(init->input.reports, 0), "uses_gpu");
     bool uses_gpu = observed != NULL ? json_is_true(observed)
                                      : source_uses_gpu(strbuf_str(&init->source));
-    const char *value =
-        draft_keep(draft, "{parallel: %s%s%s}", init->result->is_alone ? "1" : "auto",
-                   preloads ? ", preload: true" : "",
-                   uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}"
-                   : observed != NULL              ? ", resources: {gpus: 0}"
-                                                   : "");
+    const char *value = draft_keep(
+        draft, "{%sparallel: %s%s%s}", resume_draft(init),
+        init->result->is_alone ? "1" : "auto", preloads ? ", preload: true" : "",
+        uses_gpu && init->input.has_gpu ? ", resources: {gpus: 1}"
+        : observed != NULL              ? ", resources: {gpus: 0}"
+                                        : "");
     draft_add_key(draft, "run", value,
                   init->result->is_alone             ? "trials share their files"
                   : uses_gpu && !init->input.has_gpu ? NO_GPU_NOTE
@@ -608,5 +610,8 @@ enum err_code infer_sweep_file(struct infer_input input,
             chosen = i;
         }
     }
-    return infer_command(input, chosen, warn, result, err);
+    enum err_code code = infer_command(input, chosen, warn, result, err);
+    /* Resuming needs copies, which are ruled out only after the paths are chosen. */
+    input.never_resumes = code == ERR_OK && result->resumes && result->is_in_place;
+    return input.never_resumes ? infer_command(input, chosen, NULL, result, err) : code;
 }

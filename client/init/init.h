@@ -306,6 +306,7 @@ struct infer_input {
     json_t *outputs;       /* see struct program */
     json_t *writes;        /* of all trials, see outside_writes_create; or NULL */
     json_t *refused_lists; /* keys: those of infer_refused_list; or NULL */
+    bool never_resumes;    /* even if the program could */
 
     /* What the user has stated or answered. */
     const char *metric; /* the objective; may be NULL */
@@ -348,6 +349,7 @@ struct infer_result {
     char *shared_file; /* that trials would write even from copies; NULL: none */
     char *too_large;   /* a directory that copies could only link to; NULL: none */
     bool is_alone, is_in_place; /* how trials run */
+    bool resumes;               /* interrupted trials do */
     bool max;
     bool is_metric_known, is_goal_known; /* or else guessed */
     bool is_metric_a_choice;             /* among several validation or test metrics */

@@ -85,11 +85,6 @@ void shell_line_add_word(const struct shell_line *line,
 /* ---- inference: the state of one `winnow init`, and its steps in the order in which
  * infer.c takes them. Internal to this directory. Blocking. */
 
-/* Names the files of one attempt. The trial's number alone would recur in other sweeps,
- * repeats and attempts. */
-#define ATTEMPT_NAME      "{trial}-{run_id}-{attempt}"
-#define ATTEMPT_DIRECTORY "outputs/" ATTEMPT_NAME
-
 /* A range or a list in the user's command. */
 struct command_range {
     size_t index; /* in the words of the shell_line */
@@ -106,6 +101,17 @@ struct command_ranges {
     VEC(struct command_range) list;
     VEC(struct command_range) variables; /* their `index` is in the environment */
     VEC(char *) words;                   /* of the program */
+};
+
+/* How the program continues from a checkpoint. Strings may be NULL. */
+struct resume {
+    const char *mode;    /* the argument that turns resuming on */
+    const char *path;    /* the argument that names the checkpoint */
+    const char *from;    /* `run.resume_from` */
+    const char *outside; /* an output path whose files do not follow a trial */
+    bool is_requested;   /* by the user's command or a default */
+    bool is_automatic;   /* it needs no further argument */
+    bool needs_signal;   /* it has only Lightning's requeueing */
 };
 
 struct inference {
@@ -125,6 +131,7 @@ struct inference {
     json_t *facts;         /* of a Python program; NULL for others */
     struct strbuf mlproject;
     struct inferred_objective objective;
+    struct resume resume;
     struct draft draft;
     bool ignores_arguments;      /* the source does not read the command line */
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
@@ -209,8 +216,17 @@ void frameworks_read_classes(struct inference *init);
 /* Assigns the settings that Hydra, Lightning and Hugging Face need in a sweep. */
 void frameworks_prepare(struct inference *init);
 
-/* outputs.c: gives each attempt its own output files. */
+/* resume.c: sets `resume` and the result's `resumes`, before paths are assigned. */
+void resume_find(struct inference *init);
+/* Once they are: an existing checkpoint that every trial would load, or NULL. */
+const char *resume_find_leftover(struct inference *init);
+/* Adds the review's line, and returns the first line of `run`, or "". */
+const char *resume_draft(struct inference *init);
+
+/* outputs.c: gives each run its own output files. */
 void outputs_separate(struct inference *init);
+/* Appends the placeholders that make a path unique. */
+const char *outputs_unique(struct inference *init, struct str base, char separator);
 
 /* project_draft.c: sets `top` and `workdir` for the current directory. */
 enum err_code project_draft_locate(struct inference *init, struct err *err) MUST_USE;

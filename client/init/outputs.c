@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* outputs.c – keeps apart the files that working copies do not. A setting that names
- * such an output gets a value for each attempt. A program that reads back such a file
+ * such an output gets a value for each run. A program that reads back such a file
  * at a fixed path would evaluate another trial's model, so it runs alone. */
 #include "client/init/internal.h"
 
@@ -33,6 +33,22 @@ static bool is_private(const struct inference *init, const char *given)
         }
     }
     return true;
+}
+
+/* The trial's number alone would recur in other sweeps and repeats. An attempt that
+ * cannot resume from the files must not find them. */
+const char *outputs_unique(struct inference *init, struct str base, char separator)
+{
+    struct draft *draft = &init->draft;
+    const char *path =
+        draft_keep(draft, "%.*s%c{trial}-{run_id}", STR_ARG(base), separator);
+    if (init->result->resumes) {
+        if (init->resume.is_automatic || is_private(init, path)) {
+            return path;
+        }
+        init->resume.outside = draft_keep(draft, "%.*s", STR_ARG(base));
+    }
+    return draft_keep(draft, "%s-{attempt}", path);
 }
 
 /* ---- settings that name outputs ---- */
@@ -129,21 +145,18 @@ static const char *separate_path(struct inference *init, const struct setting *s
     struct str base = str_from(value);
     if (has_extension(value) && !fsx_is_dir(value)) {
         const char *point = strrchr(value, '.');
-        return draft_keep(&init->draft, "%.*s-" ATTEMPT_NAME "%s", (int)(point - value),
-                          value, point);
+        base.len = (size_t)(point - value);
+        return draft_keep(&init->draft, "%s%s", outputs_unique(init, base, '-'), point);
     }
     const char *slash = str_ends(base, STR_LIT("/")) ? "/" : "";
     base.len -= strlen(slash);
-    if (is_created_with_parents(init, setting)) {
-        return draft_keep(&init->draft, "%.*s/" ATTEMPT_NAME "%s",
-                          STR_ARG(str_eq_c(base, ".") ? STR_LIT("outputs") : base),
-                          slash);
-    }
-    return fsx_exists(value) && !str_contains(str_from(setting->uses), "mkdir(")
-               ? draft_keep(&init->draft, "{artifacts}%s", slash)
-               : draft_keep(&init->draft, "%.*s-" ATTEMPT_NAME "%s",
-                            STR_ARG(str_eq_c(base, ".") ? STR_LIT("outputs") : base),
-                            slash);
+    base = str_eq_c(base, ".") ? STR_LIT("outputs") : base;
+    const char *path =
+        is_created_with_parents(init, setting) ? outputs_unique(init, base, '/')
+        : fsx_exists(value) && !str_contains(str_from(setting->uses), "mkdir(")
+            ? "{artifacts}"
+            : outputs_unique(init, base, '-');
+    return draft_keep(&init->draft, "%s%s", path, slash);
 }
 
 /* The rest of `path` after `directory`: empty, or starting with a slash. NULL if the
@@ -225,14 +238,10 @@ static const char *find_shared_file(struct inference *init)
     return NULL;
 }
 
-static void protect_shared_file(struct inference *init, const char *path)
+static void check_leftover(struct inference *init, const char *path)
 {
     struct draft *draft = &init->draft;
-    if (!is_private(init, path)) {
-        init->shared_file = path;
-    } else if (fsx_exists(path)
-               && !facts_has(
-                   json_array_get(init->input.reports, 0), "reloaded",
+    if (!facts_has(json_array_get(init->input.reports, 0), "reloaded",
                    str_from(path + (text_has_head(path, ".", '/') ? 2 : 0)))) {
         vec_push(&draft->command_notes,
                  draft_keep(draft,
@@ -270,7 +279,13 @@ void outputs_separate(struct inference *init)
     bool uses_run_directory =
         init->is_hydra && str_contains(strbuf_str(&init->source), "output_dir");
     const char *shared = uses_run_directory ? NULL : find_shared_file(init);
-    if (shared != NULL) {
-        protect_shared_file(init, shared);
+    const char *leftover = resume_find_leftover(init);
+    if (shared != NULL && !is_private(init, shared)) {
+        init->shared_file = shared;
+    } else if (shared != NULL && leftover == NULL && fsx_exists(shared)) {
+        check_leftover(init, shared);
+    }
+    if (leftover != NULL) {
+        check_leftover(init, leftover);
     }
 }

@@ -17,7 +17,8 @@ TRAINING_ARGUMENTS = [
     ("learning_rate", "float", 5e-05), ("weight_decay", "float", 0.0),
     ("per_device_train_batch_size", "int", 8), ("num_train_epochs", "float", 3.0),
     ("output_dir", "str", None), ("eval_strategy", "str", "no"), ("eval_steps", "float", None),
-    ("do_train", "bool", False), ("do_eval", "bool", False)]
+    ("do_train", "bool", False), ("do_eval", "bool", False),
+    ("resume_from_checkpoint", "str", None)]
 
 
 def option(flags: list[str], kind: str, default: Any, choices: Any = None, **more: Any) -> Option:

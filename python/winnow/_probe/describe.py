@@ -6,6 +6,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from .checkpoints import describe_checkpoints
 from .declarations import Declarations
 from .metrics import describe_metrics
 from .paths import describe_paths
@@ -38,4 +39,4 @@ def main(arguments: list[str]) -> dict[str, Any]:
                              if re.search(LOGGING_OPTION, source.conditions(call))],
         "experiments": experiments,  # "" for a computed name
         "wandb": wandb_keys(source), **describe_uses(source), **describe_paths(source),
-        **describe_metrics(source)}
+        **describe_metrics(source), **describe_checkpoints(source)}

@@ -83,4 +83,5 @@ def describe_paths(source: Source) -> dict[str, Any]:
         "tensorboard": directory("SummaryWriter|create_file_writer", "log_dir logdir", "runs"),
         "lightning_csv": directory("CSVLogger", "save_dir", ""),
         "lightning_tensorboard": directory("TensorBoardLogger", "save_dir", ""),
+        "lightning_root": directory("Trainer", "default_root_dir", ".") or ".",
         "lightning": None if has_logger else directory("Trainer", "default_root_dir", "") or ""}

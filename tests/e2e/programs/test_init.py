@@ -9,7 +9,8 @@ import sys
 
 from lab import equal, main, repo
 
-ATTEMPT = "{trial}-{run_id}-{attempt}"
+RUN = "{trial}-{run_id}"
+ATTEMPT = RUN + "-{attempt}"
 # Appends the values that a trial trained with to $USED.
 RECORD = """import json, os
 def record(**values):
@@ -28,6 +29,9 @@ class Draft:
         self.searched = re.findall(r"(?m)^  ([\w.-]+):", space)
         self.offered = re.findall(r"(?m)^ *\d+ \[ \]  (\S+)", self.err)
         self.guessed = re.findall(r"(?m)^ *\d+ \[x\]\? (\S+)", self.err)
+        keys = re.search(r"run: \{checkpoint: auto,(.*)", self.text)
+        self.resuming = keys and keys[1].strip(" ,").replace('"', "")
+        equal("An interrupted trial resumes" in self.err, bool(keys), self.err)
 
     def refuses(self, name, why):
         assert re.search(rf"\d  -   {name} .* {why}", self.err), self.err
@@ -349,13 +353,72 @@ def output_directories(lab):
         equal(Draft(lab).arguments, "--lr={lr}" + added)
 
 
+def options_that_resume(lab):
+    path, switch = "resume: --resume={latest_checkpoint}", "'--resume', action='store_true'"
+    lab.write("old.pt", "")
+    lab.write("record.py", "record = print\n")  # RECORD's `**` could read any option
+    for option, code, words, keys in (
+            ("'--resume'", "load(a.resume)", "", path),
+            ("'--resume'", "load(a.resume)", "--resume old.pt", path),
+            ("'--resume'", "load(a.resume)", "--resume auto", ""),
+            ("'--resume'", "load(a.resume)", "--resume no", None),
+            ("'--resume'", "", "", None),
+            ("'--resume', help='model to evaluate'", "load(a.resume)", "", None),
+            ("'--resume', nargs='?', const=True, default=False", "isinstance(a.resume, str)", "",
+             path),
+            ("'--resume', help='a directory'", "load(a.resume); save(f'step_{n}')", "",
+             path + ", resume_from: step_*"),
+            (switch, "load(a.resume)", "", "resume: --resume"),
+            (switch, "load(a.resume)", "--resume", ""),
+            ("'--resume', action=argparse.BooleanOptionalAction", "a.resume", "--no-resume", None),
+            ("'--start', choices=['new', 'resume']", "a.start", "", "resume: --start=resume"),
+            ("'--ckpt'", "t.fit(m, ckpt_path=a.ckpt)", "", "resume: --ckpt={latest_checkpoint}"),
+            ("'--ckpt'", "if os.path.isfile(a.ckpt): load(a.ckpt)", "", None),
+            ("'--resume'", "a.resume; torch.save(m, '../m.pt'); torch.load('../m.pt')", "", None)):
+        lab.write("train.py", options(LR, option) + f"print(a.lr)\n{code}\n")
+        draft = Draft(lab, *words.split())
+        equal(draft.resuming, keys, f"{option} {code} {words}")
+        draft.has(words)
+    script(lab, options(LR, "'--resume'", "'--out_dir', default='../out'")
+           + "os.makedirs(a.out_dir)\nfit(a.lr, a.resume)\n")
+    draft = Draft(lab)
+    draft.has(f"--out_dir=../out/{ATTEMPT}")
+    assert "unless it is in '../out'" in draft.err, draft.err
+    assert "resume:" not in lab.winnow("init", "-o", "-", "python3 train.py && date").out
+
+
+def programs_that_resume_automatically(lab):
+    """Each would also load the checkpoint of a run by hand."""
+    lab.write("tool.py", "if __name__ == '__main__':\n    print()\n")
+    for name in "out/last.ckpt", "hpc_ckpt_1.ckpt":
+        lab.write(name, "")
+    for code, keys in (
+            ("last = 'out/last.ckpt'\nif os.path.exists(last): load(last)", ""),
+            ("found = sorted(Path('out').glob('*.ckpt'))\nif found: load(found[-1])", ""),
+            ("def f():\n  if not Path('out/last.ckpt').exists(): return\n  load(x)", ""),
+            ("def f(p):\n  if os.path.exists(p): load_state(p)\nf('out/last.ckpt')", ""),
+            ("try: torch.load('out/last.ckpt')\nexcept OSError: pass", ""),
+            ("t.train(resume_from_checkpoint=get_last_checkpoint('out'))", ""),
+            ("ModelCheckpoint('out', save_last=True); t.fit(m, ckpt_path='last')", ""),
+            ("import tool\nBackupAndRestore(backup_dir='out')", ""),
+            ("import lightning\nlightning.Trainer().fit(m)", "save_signal: SIGUSR1"),
+            ("import lightning\nlightning.Trainer(devices=2).fit(m)", None),
+            ("if os.path.exists('best.ckpt'): load('best.ckpt')", None),
+            ("if os.path.exists('rows.npy'): load('rows.npy')", None),
+            ("if not os.path.exists('checkpoints'): os.mkdir('checkpoints')\nload(x)", None)):
+        script(lab, options(LR) + f"print(a.lr)\n{code}\n")
+        draft = Draft(lab)
+        equal(draft.resuming, keys, code)
+        equal("CHECK: the program writes and reads back" in draft.text, keys is not None, code)
+
+
 def checkpoints_to_resume(lab):
     script(lab, options(LR, "'--out', default='runs/exp'", "'--resume', default='runs/exp/last.pt'")
            + "os.makedirs(a.out)\nsave(fit(a.lr, a.resume), a.out)\n")
     assert "--resume is" not in Draft(lab).text
     lab.write("runs/exp/last.pt", "")
     lab.write("old.pt", "")
-    Draft(lab).has(f"--out=runs/exp/{ATTEMPT} --resume=runs/exp/{ATTEMPT}/last.pt")
+    Draft(lab).has(f"--out=runs/exp/{RUN} --resume=runs/exp/{RUN}/last.pt")
     Draft(lab, "--resume", "old.pt").has("CHECK: --resume is 'old.pt' in every trial")
 
 
@@ -455,13 +518,14 @@ model:
   class_path: net.Net
   init_args: {lr: 0.0003, input_size: 4, dropout: 0.1}
 """
-    prints_help(lab, fixture("lightning-cli.txt"), config)
+    prints_help(lab, fixture("lightning-cli.txt")
+                + "  --ckpt_path CKPT_PATH  Where training is resumed. (default: null)\n", config)
     draft = Draft(lab, "fit", "--model.dropout=0.2", "--config", "c.yaml")
     equal(draft.arguments, "fit --config c.yaml --model.dropout={model.dropout} "
-          f"--trainer.default_root_dir=outputs/{ATTEMPT} "
+          f"--trainer.default_root_dir=outputs/{RUN} "
           "--model.init_args.lr={model.init_args.lr}")
     draft.has("guess: 0.0003", "{metric: val/acc, goal: max, read: last}",
-              f"outputs/{ATTEMPT}/*/*/metrics.csv")
+              f"outputs/{RUN}/*/*/metrics.csv", "--ckpt_path={latest_checkpoint}")
     assert "CHECK" not in draft.text, draft.text
     prints_help(lab, fixture("lightning-cli.txt"),
                 config + "optimizer:\n  class_path: torch.optim.SGD\n  init_args: {lr: 0.1}\n")
@@ -470,7 +534,7 @@ model:
     script(lab, "import no_such_module, net\nLightningCLI(net.Net)\n")
     draft = Draft(lab, "fit", "--config", "c.yaml")
     equal(draft.arguments, "fit --config c.yaml --model.lr={model.lr} "
-          f"--trainer.default_root_dir=outputs/{ATTEMPT} --trainer.logger=true")
+          f"--trainer.default_root_dir=outputs/{RUN} --trainer.logger=true")
     draft.has("CHECK: the program did not start")
     assert "No module named 'no_such_module'" in draft.err, draft.err
 
@@ -501,10 +565,14 @@ Powered by Hydra (https://hydra.cc)
     equal(draft.offered, ["optimizer"])
     draft.refuses("head.lr", "computed")
     draft.has("metrics.csv")
+    prints_help(lab, lab.read("help.txt").replace("extra:", "ckpt_path: null\nextra:"),
+                more="def main(cfg):\n    trainer.fit(model, ckpt_path=cfg.get('ckpt_path'))\n")
+    Draft(lab).has(f"hydra.run.dir=outputs/{RUN} ", r"""'ckpt_path=\"{latest_checkpoint}\"'""")
 
 
 def hugging_face(lab):
-    prints_help(lab, fixture("hugging-face.txt"),
+    text = fixture("hugging-face.txt") + "  --resume_from_checkpoint RESUME_FROM_CHECKPOINT\n"
+    prints_help(lab, text,
                 more="def main(args):\n    Trainer(eval_dataset=data if args.do_eval else None)\n")
     draft = Draft(lab, "--output_dir", "out", "--num_train_epochs", "1")
     equal(draft.searched, ["per_device_train_batch_size", "learning_rate", "weight_decay"])
@@ -514,6 +582,10 @@ def hugging_face(lab):
     draft = Draft(lab, "--evaluation_strategy", "steps", "--metric_for_best_model", "spearman")
     draft.has("{metric: eval_spearman, goal: max, read: last}")
     assert "--eval_strategy" not in draft.arguments, draft.text
+    prints_help(lab, text, more="def main(args):\n"
+                "    trainer.train(resume_from_checkpoint=args.resume_from_checkpoint)\n")
+    equal(Draft(lab).resuming,
+          "resume: --resume_from_checkpoint={latest_checkpoint}, resume_from: checkpoint-*")
     lab.write("a.json", '{"learning_rate": 2e-4, "per_device_train_batch_size": 4}')
     script(lab, "import no_such_module\np = HfArgumentParser(TrainingArguments)\n"
            "p.parse_args_into_dataclasses()\nt, = p.parse_json_file(path)\n"
@@ -590,4 +662,4 @@ main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_sh
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
      xgboost_command_line, mlproject_names, real_parsers, output_without_a_default,
-     output_directories, shell_commands)
+     output_directories, shell_commands, options_that_resume, programs_that_resume_automatically)
