@@ -74,6 +74,9 @@ def model_part(program, packages):
 # The gate's longest parts come first, so that its two jobs finish together.
 PARTS = {
     "wandb-log": gate_part(f"{WANDB} numpy", "wandb_log.check_all"),
+    "trainer-resume": gate_part(TRAINER, "resuming.check_local", "trainer"),
+    "lightning-resume": gate_part(LIGHTNING, "resuming.check_local", "lightning"),
+    "pytorch-resume": gate_part("pytorch-cpu", "resuming.check_local", "pytorch"),
     "trainer-model": model_part("trainer", TRAINER),
     "lightning-model": model_part("lightning", f"{LIGHTNING} rich tensorboard"),
     "lightning-csv": sweep_part("lightning-csv", f"{LIGHTNING} rich"),
@@ -93,6 +96,10 @@ PARTS = {
     "wandb-latency": Part(WANDB, "wandb_log.check_latency"),
     "lightning-ranks": Part(LIGHTNING, "in_a_pool.check_lightning"),
     "checkpoints": Part(f"{LIGHTNING} {TRAINER}", "kept_checkpoints.check"),
+    "trainer-jobs": Part(TRAINER, "resuming.check_slurm", ("trainer",)),
+    "lightning-jobs": Part(LIGHTNING, "resuming.check_slurm", ("lightning",)),
+    "requeue-jobs": Part(LIGHTNING, "resuming.check_slurm", ("requeue",)),
+    "pytorch-jobs": Part("pytorch-cpu", "resuming.check_slurm", ("pytorch",)),
     "optuna": Part("optuna numpy", "optuna_runner.check"),
     "optuna-mlflow": Part("optuna mlflow", "optuna_mlflow.check"),
     "optuna-import": Part("optuna", "import_optuna.check_all"),
