@@ -221,6 +221,8 @@ struct trial_resume;
 /* Sets `resume`, `resumed` and `checkpoint_dir`, or else `copy_err`. Then calls `done`,
  * perhaps immediately, unless the trial was abandoned. */
 void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial));
+/* For `resumed` in rec_started. */
+bool trial_resume_keeps_curve(const struct trial *trial);
 void trial_resume_place_copy(struct trial *trial);
 const char *trial_artifacts_dir(const struct trial *trial);
 void trial_resume_add_words(struct trial *trial, struct trial_words *words);

@@ -355,7 +355,7 @@ struct trial *trial_work_done(uv_work_t *work)
 void trial_speaks(struct trial *trial)
 {
     struct agent_event event = { .kind = AGENT_EV_STARTED, .serial = trial->serial };
-    event.as.started.resumed = trial->resumed;
+    event.as.started.resumed = trial_resume_keeps_curve(trial);
     event.as.started.is_in_home = trial->is_in_home;
     if (trial->started_at.ns == 0) {
         agent_feed(trial->agent, &event);
@@ -373,7 +373,7 @@ static void on_news(struct helper_attempt *process, const struct helper_news *ne
         trial->looked_at = trial->started_at;
         event.kind = AGENT_EV_STARTED;
         event.as.started.pid = news->pid;
-        event.as.started.resumed = trial->resumed;
+        event.as.started.resumed = trial_resume_keeps_curve(trial);
         event.as.started.is_in_home = trial->is_in_home;
         if (trial->follow != NULL) {
             follow_set_pid(trial->follow, (pid_t)news->pid);

@@ -27,6 +27,7 @@ struct trial_resume {
     char *latest_path;
     uint64_t first_digest, first_top_digest; /* of the checkpoint directory */
     bool uses_checkpoint_dir;                /* it had entries at the start */
+    bool is_fallback; /* the attempts before it could not start */
     bool has_started_over;
     bool is_settled; /* see trial_saves_end */
 
@@ -84,6 +85,7 @@ static void decide_start(struct trial *trial)
         artifacts_warn(trial, STR_LIT("found no checkpoint among the trial's files; if "
                                       "it had saved one, name it in run.resume_from"));
     }
+    trial->resume->is_fallback = saves->failures > 0;
     if (saves->failures > 0 && !trial->resumed) {
         report_restart(trial, "failed each time that it was given its earlier files, "
                               "and starts without them");
@@ -124,6 +126,15 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     trial->copying = true;
     int rc = uv_queue_work(trial->agent->loop, &trial->copy, recover_run, recover_done);
     ASSERT(rc == 0);
+}
+
+/* Before rules 10, a start from scratch erases the curve, to which the trial returns if
+ * that start fails too. */
+bool trial_resume_keeps_curve(const struct trial *trial)
+{
+    return trial->resumed
+           || (trial->resume != NULL && trial->resume->is_fallback
+               && trial->sweep->spec->rules < 10);
 }
 
 void trial_resume_place_copy(struct trial *trial)
@@ -308,7 +319,15 @@ void trial_resume_protect(const struct trial *trial, struct trial_manifest *mani
 {
     trial_saves_discount_links(&trial->resume->saves, manifest);
     for (size_t i = 0; i < manifest->files.len; i++) {
-        manifest->files.ptr[i]->is_temporary &= trial->resume->is_settled;
+        struct trial_file *file = manifest->files.ptr[i];
+        file->is_temporary &= trial->resume->is_settled;
+        /* An earlier attempt's file does not replace one that this attempt has logged.
+         */
+        if (file->place == PLACE_ARTIFACTS && trial->resumed
+            && timespec_is_before(file->modified, trial->since)
+            && run_files_find(trial->files, trial->run_id.hex, file->name) != NULL) {
+            file->change = FILE_REMOVED;
+        }
     }
 }
 

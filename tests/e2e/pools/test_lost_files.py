@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The best model was written by an attempt that was lost: it is delivered, or the loss is
-reported and no older model is registered."""
+"""The best model was written by an attempt that was lost: it follows the trial, and
+no older model is registered."""
 
+import glob
 import os
 import signal
 
@@ -58,7 +59,9 @@ def finish(lab):
 
 def assert_delivered(lab):
     equal(finish(lab), "the model of its best trial 0 is s/1")
-    equal(files(lab), {"best.pt": 2, "plot": 2, "last": 3, "winnow-checkpoint/ck": 3})
+    equal(files(lab), {"best.pt": 3, "plot": 3, "last": 3, "winnow-checkpoint/ck": 3})
+    equal([lab.winnow("artifacts", "s/0", name, "--to", "-").out
+           for name in ("best.pt", "plot", "last")], ["best\n", "2\n", "3\n"])
     trial = lab.json("show", "s/0")
     equal((trial["value"], trial.get("cause")), (1, None))
 
@@ -83,11 +86,38 @@ def a_superseded_agent_delivers(lab):
     assert_delivered(lab)
 
 
-def an_older_model_is_not_registered(lab):
+def another_agent_delivers(lab):
     endpoint, agent = start(lab)
     agent.kill()
     lab.agent(endpoint, "b")
-    assert "attempt 2, which was lost without delivering 'best.pt'" in finish(lab)
+    assert_delivered(lab)
+
+
+def in_place(lab, loses_work_dir):
+    """There the model does not follow the trial, and the next agent has to deliver it."""
+    lab.write("three", "3\n")
+    os.mkdir(lab.path("ck"))
+    lab.write("project/train.sh", TRAIN.format(here=lab.folder))
+    file = lab.write("project/s.yaml", SWEEP.format(here=lab.folder) + "project: {copy: false}\n")
+    run = lab.start("run", file, "--slots", "1")
+    wait_for("the best model", lambda: os.path.exists(lab.path("saved")))
+    wait_for("the metric", lambda: "loss" in lab.json("show", "s/0").get("metrics", {}))
+    wait_for("its value", lambda: 2 in [p["step"] for p in lab.json("metrics", "s/0", "loss")])
+    run.kill()
+    for marker in glob.glob(f"{lab.home}/agent/attempts/*.running") if loses_work_dir else []:
+        os.remove(marker)
+    lab.write("go", "")
+    lab.winnow("run", file, status=None)
+    return finish(lab)
+
+
+def a_model_in_place_is_delivered(lab):
+    equal(in_place(lab, False), "the model of its best trial 0 is s/1")
+    equal(files(lab)["best.pt"], 2)
+
+
+def an_older_model_is_not_registered(lab):
+    assert "attempt 2, which was lost without delivering 'best.pt'" in in_place(lab, True)
     equal(lab.json("models"), [])
     assert "files of attempt 2 were lost" in lab.json("show", "s/0")["cause"]
 
@@ -95,10 +125,12 @@ def an_older_model_is_not_registered(lab):
 def a_model_from_before_a_fresh_start_is_not_registered(lab):
     lab.write("project/train.sh", 'echo loss=1; [ $WINNOW_ATTEMPT = 2 ] || ! echo a >best.pt\n')
     os.mkdir(lab.path("ck"))
-    run = lab.winnow("run", lab.write("project/s.yaml", SWEEP.format(here=lab.folder)), "--quiet")
+    sweep = SWEEP.format(here=lab.folder) + "project: {copy: false}\n"
+    run = lab.winnow("run", lab.write("project/s.yaml", sweep), "--quiet")
     assert "'best.pt' is from attempt 1, but attempt 2 started from scratch" in run.err, run.err
     equal(lab.json("models"), [])
 
 
-main(a_restarted_agent_delivers, a_superseded_agent_delivers, an_older_model_is_not_registered,
+main(a_restarted_agent_delivers, a_superseded_agent_delivers, another_agent_delivers,
+     a_model_in_place_is_delivered, an_older_model_is_not_registered,
      a_model_from_before_a_fresh_start_is_not_registered)
