@@ -370,17 +370,26 @@ static void clean_sweep(const char *path, int64_t before_ms)
     rmdir(path); /* unless it holds other trials */
 }
 
-void checkpoint_clean(struct agent *agent)
+static void clean_root(const char *root, bool expires)
 {
-    AUTO_FREE char *root = local_root(agent);
     int64_t before_ms = clock_wall().ms - CHECKPOINT_KEEP_MS;
     AUTO_DIR struct dir dir = dir_open(root);
     while (dir_next(&dir)) {
         AUTO_FREE char *one = fsx_path_join(root, dir.name);
         if (str_starts(str_from(dir.name), STR_LIT(GONE_PREFIX))) {
             IGNORE_ERR(fsx_remove_tree(one, NULL), "it only takes room");
-        } else {
+        } else if (expires) {
             clean_sweep(one, before_ms);
         }
+    }
+}
+
+void checkpoint_clean(struct agent *agent)
+{
+    AUTO_FREE char *local = local_root(agent);
+    AUTO_FREE char *home = home_root(agent);
+    clean_root(local, true);
+    if (home != NULL) {
+        clean_root(home, false);
     }
 }

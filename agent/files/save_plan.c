@@ -9,7 +9,11 @@
 
 /* A program that never pauses gets a snapshot this often, between two of its files. */
 #define UNSAVED_MS_MAX 3000
-/* An open file that grows by less in this time is not being saved. */
+/* A file that is open for longer, plus a second for each megabyte, is a log. */
+#define OPEN_MS_MAX       10000
+#define OPEN_MODEL_MS_MAX 120000
+#define BYTES_PER_MS_MIN  1000
+/* A stop does not wait for a model that grows by less in this time. */
 #define SAVE_BYTES_MIN ((uint64_t)256 * 1024)
 #define STALLED_MS_MAX 10000
 
@@ -52,6 +56,7 @@ struct save_summary save_summary_of(const struct trial_manifest *manifest)
         summary.models +=
             file->size >= STAGED_BYTES_MIN || path_is_model(file->name) ? digest : 0;
         summary.is_writing |= file->is_open;
+        summary.has_open_model |= file->is_open && path_is_model(file->name);
         summary.open_bytes += file->is_open ? file->size : 0;
     }
     return summary;
@@ -113,24 +118,19 @@ const struct trial_file *latest_checkpoint(const struct trial_manifest *manifest
 
 /* ---- watching ---- */
 
-/* Compares with `*before`, which it then updates. */
-static bool has_moved(uint64_t *before, uint64_t now)
-{
-    bool moved = (now > *before ? now - *before : *before - now) >= SAVE_BYTES_MIN;
-    *before = moved ? now : *before;
-    return moved;
-}
-
 enum save_action
 save_watch_step(struct save_watch *watch, struct save_summary now, int64_t elapsed_ms)
 {
     bool has_paused = now.digest == watch->seen.digest;
-    bool is_stalled = !has_moved(&watch->stalled_bytes, now.open_bytes)
-                      && now.is_writing && watch->seen.is_writing;
-    watch->stalled_ms = is_stalled ? watch->stalled_ms + elapsed_ms : 0;
+    int64_t allowed_ms = (now.has_open_model ? OPEN_MODEL_MS_MAX : OPEN_MS_MAX)
+                         + (int64_t)(now.open_bytes / BYTES_PER_MS_MIN);
+    /* A much smaller size belongs to the next file of a save. */
+    bool stays_open = watch->seen.is_writing
+                      && now.open_bytes + SAVE_BYTES_MIN > watch->seen.open_bytes;
+    watch->open_ms = stays_open ? watch->open_ms + elapsed_ms : 0;
     watch->seen = now;
     if (now.is_writing) {
-        return watch->stalled_ms >= STALLED_MS_MAX ? SAVE_IGNORE_OPEN : SAVE_WAIT;
+        return watch->open_ms >= allowed_ms ? SAVE_IGNORE_OPEN : SAVE_WAIT;
     }
     watch->unsaved_ms += elapsed_ms;
     if (now.digest != watch->saved && !has_paused
@@ -145,7 +145,9 @@ bool pause_watch_step(struct pause_watch *watch,
                       struct open_files now,
                       int64_t elapsed_ms)
 {
-    bool is_growing = has_moved(&watch->bytes, now.bytes);
+    bool is_growing = now.bytes >= watch->bytes + SAVE_BYTES_MIN
+                      || watch->bytes >= now.bytes + SAVE_BYTES_MIN;
+    watch->bytes = is_growing ? now.bytes : watch->bytes;
     watch->stalled_ms =
         is_growing || !now.has_model ? 0 : watch->stalled_ms + elapsed_ms;
     bool is_saving =

@@ -16,7 +16,7 @@ bool path_is_model(const char *path);
 struct save_summary {
     uint64_t digest; /* of names, sizes and times; 0: there are none */
     uint64_t models; /* the same of large files and those named like a model */
-    bool is_writing;
+    bool is_writing, has_open_model;
     uint64_t open_bytes;
 };
 
@@ -33,8 +33,7 @@ const struct trial_file *latest_checkpoint(const struct trial_manifest *manifest
 struct save_watch {
     uint64_t saved; /* the digest of the last snapshot; the caller sets it */
     struct save_summary seen;
-    int64_t unsaved_ms, stalled_ms;
-    uint64_t stalled_bytes;
+    int64_t unsaved_ms, open_ms;
 };
 
 enum save_action {

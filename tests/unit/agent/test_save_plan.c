@@ -86,6 +86,17 @@ static void test_constant_writing_gets_snapshots(void **state)
     assert_int_equal(save_watch_step(&watch, now, 0), SAVE_IGNORE_OPEN);
 }
 
+static void test_busy_log_is_no_save(void **state)
+{
+    UNUSED(state);
+    struct save_watch watch = { .saved = 0 };
+    struct save_summary now = { .is_writing = true };
+    while (now.digest < 100 && save_watch_step(&watch, now, 1000) == SAVE_WAIT) {
+        now.open_bytes = ++now.digest * 500000;
+    }
+    assert_int_equal(now.digest, 20);
+}
+
 static void test_stop_waits_for_saves_only(void **state)
 {
     UNUSED(state);
@@ -101,6 +112,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_latest_checkpoint),
         TEST(test_logs),
+        TEST(test_busy_log_is_no_save),
         TEST(test_snapshot_waits_for_a_pause),
         TEST(test_constant_writing_gets_snapshots),
         TEST(test_stop_waits_for_saves_only),
