@@ -89,14 +89,18 @@ static bool follows_a_loss(struct sim *sim, struct attempt_key key)
 
 void oracle_check_history(struct sim *sim,
                           const struct o_attempt *attempt,
-                          const struct rec_ended *ended)
+                          const struct record *record)
 {
+    const struct rec_ended *ended = &record->as.ended;
+    /* A gap that is only suspected, or cannot change the winner, gets a warning. */
+    bool is_warned = record->cause != NULL
+                     && strstr(record->cause, "that of the other reports") != NULL;
     const struct proc *proc = proc_of(sim, attempt->key);
-    if (ended->has_value && attempt->resumed && reports_all_steps(sim)) {
+    if (ended->has_value && attempt->resumed && reports_all_steps(sim) && !is_warned) {
         check_whole(sim, attempt, proc->printed);
     }
     SIM_CHECK(sim,
-              !ended->from_scratch
+              !(ended->from_scratch || is_warned)
                   || (attempt->resumed && follows_a_loss(sim, attempt->key)),
               "checkpoint: %llx is repeated from scratch though nothing was lost",
               named(attempt));
@@ -113,8 +117,7 @@ void oracle_check_continuation(struct sim *sim,
                                const struct record *record)
 {
     bool joins = continuation_of(record) == CONTINUATION_JOINED;
-    bool is_silent = proc_of(sim, attempt->key)->printed == 0;
-    SIM_CHECK(sim, joins == attempt->resumes || is_silent || !reports_all_steps(sim),
+    SIM_CHECK(sim, joins == attempt->resumes || !reports_all_steps(sim),
               "checkpoint: the curve of %llx is joined: %d", named(attempt),
               (int)joins);
 }

@@ -209,7 +209,7 @@ void oracle_judge_end(struct sim *sim,
 /* oracle_checkpoint.c: what a resumed attempt's end makes of the reports before it. */
 void oracle_check_history(struct sim *sim,
                           const struct o_attempt *attempt,
-                          const struct rec_ended *ended);
+                          const struct record *record);
 void oracle_check_continuation(struct sim *sim,
                                const struct o_attempt *attempt,
                                const struct record *record);

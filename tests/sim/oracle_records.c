@@ -534,7 +534,7 @@ static void on_ended(struct sim *sim, const struct record *record)
     const struct rec_ended *ended = &record->as.ended;
     keep_results(sim, record);
     oracle_judge_end(sim, attempt, ended);
-    oracle_check_history(sim, attempt, ended);
+    oracle_check_history(sim, attempt, record);
     oracle_stands_by(sim, attempt, ended);
     if (ended->state == TRIAL_FINISHED || ended->state == TRIAL_RUNNING) {
         check_finished(sim, attempt, ended);

@@ -120,11 +120,7 @@ void continuation_see_end(struct engine *engine,
     struct earlier_steps earlier = earlier_steps_of(joined);
     const struct joined_part *own = &joined->parts.ptr[joined->parts.len - 1];
     if (attempt->may_continue) {
-        bool was_done =
-            earlier.any && ended->end == END_EXITED && !joined->has_directory
-            && (trial->last_end == END_PREEMPTED || trial->last_end == END_LOST);
-        amend_start(engine, attempt, earlier.any, was_done ? "had no steps left" : NULL,
-                    effects);
+        amend_start(engine, attempt, earlier.any, NULL, effects);
     } else if (own->any && own->first_step <= earlier.first
                && own->second_step <= earlier.second && own->top_step > own->first_step
                && ended->end != END_LOST && ended->end != END_CANCELLED

@@ -83,7 +83,7 @@ def removal_takes_the_homes_checkpoints(lab):
     run(lab, report="echo val_loss=1; exit", status=0)
     directory = os.path.join(lab.home, "checkpoints", lab.json("show", "s")["id"])
     os.makedirs(directory + "/0.files")
-    lab.winnow("rm", "s", "--yes")
+    lab.winnow("rm", "s")
     assert not os.path.exists(directory)
 
 
