@@ -8,7 +8,7 @@ import re
 from typing import Any, Iterator
 
 from .paths import path_of
-from .source import Source, argument, is_call, string
+from .source import Source, argument, dotted, is_call, string
 
 SEARCHES = r"exists|is_?file|is_?dir|[ir]?glob|listdir"
 LOADS = r"_?(load|restore|resume)\w*"
@@ -30,7 +30,7 @@ def path_in(source: Source, call: Any) -> str:
         path = f"{path_of(source, owner)}/{path}"
     if is_call(call, f"listdir|is_?dir|{FINDS_LATEST}"):
         return path + "/*"
-    is_setting = re.search(r"(args|opt|cfg|config)[.\[]", source.line[call])
+    is_setting = isinstance(first, (ast.Attribute, ast.Subscript)) and "self" not in dotted(first)
     return path if is_setting or not re.fullmatch(r"\{\w*\}|\*", path) else ""
 
 
