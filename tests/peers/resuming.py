@@ -89,8 +89,8 @@ class Sweep:
 
     def start(self, name, *options, **env):
         os.makedirs(self.lab.path(name), exist_ok=True)
-        return self.lab.start("run", self.file, "--set", f"name={name}", "--http", "none", *options,
-                              env={"PEER_RECORDS": self.lab.path(name), **env},
+        return self.lab.start("run", self.file, "--set", f".name={name}", "--http", "none",
+                              *options, env={"PEER_RECORDS": self.lab.path(name), **env},
                               within=("env", "--default-signal=INT"))
 
     def start_interrupted(self, *options):
@@ -137,9 +137,8 @@ def check_local(lab, name):
     sweep = Sweep(lab, name)
     run = sweep.start_interrupted("--slots", "2")
     sweep.wait_until("stop", run)
-    before = run.err()
-    run.signal(signal.SIGINT)  # the first one lets running trials finish
-    wait_for("a response to Ctrl-C", lambda: run.err() != before)
+    run.signal(signal.SIGINT)
+    run.wait_err("press Ctrl-C again")
     run.signal(signal.SIGINT)
     run.wait()
     run = sweep.start_interrupted("--slots", "2")
