@@ -24,7 +24,7 @@ SHARED_DEVICES = {"/dev/null", "/dev/random", "/dev/urandom"}
 # jemalloc starts its thread again after a fork. The other is in optuna_runner/lock.py.
 HARMLESS_THREADS = {"jemalloc_bg_thd", "winnow-lock"}
 # These work as intended with the first trial's directory, or are corrected after the fork.
-DIRECTORY_HOLDERS = {"multiprocessing.process", "rich"}
+DIRECTORY_HOLDERS = {"multiprocessing.process", "multiprocess.process", "rich"}
 
 
 class Conflict(Exception):

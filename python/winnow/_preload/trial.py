@@ -91,8 +91,9 @@ def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
     os.chdir(request.directory)
     os.environ.update(request.variables)
     sys.path[:] = request.path + preloaded.paths
-    if (process := sys.modules.get("multiprocessing.process")) is not None:
-        setattr(process, "ORIGINAL_DIR", request.directory)
+    for package in "multiprocessing", "multiprocess":  # `datasets` imports the second
+        if (process := sys.modules.get(f"{package}.process")) is not None:
+            setattr(process, "ORIGINAL_DIR", request.directory)
     script.describe_main(request)
     preloaded.imports.observer.argv[:] = sys.argv  # a library may have kept it
     preloaded.imports.generators.reseed()
