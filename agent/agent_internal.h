@@ -122,6 +122,7 @@ struct trial {
     struct agent_fx_start start; /* how it was or is to be started */
     bool stopping;               /* TERM or KILL was asked for */
     bool is_pruned;              /* … or will be, by a pruner */
+    bool is_paused;              /* TERM came between two saves */
     bool told;                   /* … and its program asked and was told so */
     bool is_bound;               /* to CPUs of its own: */
     struct cpu_set bound;
@@ -410,8 +411,8 @@ void oom_look(struct oom_kills *kills);
 void trial_memory_limit(struct trial *trial, struct helper_request *request);
 /* Nothing of it runs any more. */
 enum agent_memory trial_memory_end(struct trial *trial, const struct helper_news *news);
-/* Updates has_objective and advice. NULL allowed. */
-void trial_note_points(struct trial *trial, const struct agent_ev_points *points);
+/* Updates has_objective and advice, or removes the points. NULL allowed. */
+void trial_note_points(struct trial *trial, struct agent_ev_points *points);
 /* Writes its scratch directory and parameters again. */
 void trial_scratch_renew(struct trial *trial);
 /* The program asks for something, so it runs, though the helper's word may still be on

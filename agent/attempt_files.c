@@ -5,6 +5,7 @@
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
+#include "agent/files/save_plan.h"
 #include "agent/helper/protocol.h"
 #include "agent/observer.h"
 #include "base/sys/fsx.h"
@@ -202,6 +203,18 @@ struct attempt_files *attempt_files_create(struct trial *trial)
 
 /* ---- its readers ---- */
 
+/* The program may resume from there by itself. */
+static bool has_model_outside(const struct trial_manifest *manifest)
+{
+    bool found = false;
+    for (size_t i = 0; i < manifest->files.len && !found; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        found = file->place == PLACE_OUTSIDE && file->change != FILE_REMOVED
+                && path_is_model(file->path);
+    }
+    return found;
+}
+
 static void take_files(struct attempt_files *files, struct capture *capture)
 {
     struct trial *trial = files->trial;
@@ -213,6 +226,7 @@ static void take_files(struct attempt_files *files, struct capture *capture)
     if (trial->resume != NULL) {
         trial_resume_protect(trial, &files->manifest);
     }
+    trial->has_saved |= spec->rules >= 10 && has_model_outside(&files->manifest);
     if (files->checks_code) {
         trial_code_check(&trial->code, &files->manifest, trial->project,
                          end->exit_code == 0 && !end->signalled);

@@ -226,6 +226,8 @@ bool trial_resume_keeps_curve(const struct trial *trial);
 void trial_resume_place_copy(struct trial *trial);
 const char *trial_artifacts_dir(const struct trial *trial);
 void trial_resume_add_words(struct trial *trial, struct trial_words *words);
+/* False if the attempt is given up instead of reporting them. `trial` may be NULL. */
+bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points);
 /* The result of the last poll. */
 const struct save_summary *trial_resume_last_seen(const struct trial *trial);
 /* After attempt_files_settle. Blocking; any thread. */

@@ -170,8 +170,9 @@ static void note_objective(struct trial *trial)
     trial->has_objective = true;
 }
 
-void trial_note_points(struct trial *trial, const struct agent_ev_points *points)
+void trial_note_points(struct trial *trial, struct agent_ev_points *points)
 {
+    points->len = trial_resume_admits(trial, points) ? points->len : 0;
     /* Until the helper reports the start, points gather in one report, whose size is
      * limited. */
     if (trial != NULL

@@ -13,6 +13,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "core/spec/spec_config.h"
+#include "package/show.h"
 
 /* Looking for saves takes at most this part of one CPU. */
 #define POLL_CPU_PARTS 100
@@ -28,6 +29,8 @@ struct trial_resume {
     uint64_t first_digest, first_top_digest; /* of the checkpoint directory */
     bool uses_checkpoint_dir;                /* it had entries at the start */
     bool is_fallback; /* the attempts before it could not start */
+    bool can_go_back; /* to an older snapshot */
+    bool is_ahead;    /* its checkpoint is ahead of the trial's reports */
     bool has_started_over;
     bool is_settled; /* see trial_saves_end */
 
@@ -41,7 +44,7 @@ struct trial_resume {
 };
 
 /* To the attempt's log, and to the user. */
-static void report_restart(struct trial *trial, const char *what)
+static void warn_user(struct trial *trial, const char *what)
 {
     AUTO_FREE char *text =
         mem_printf("trial %u %s", run_of_number(trial->key.trial).trial, what);
@@ -86,9 +89,11 @@ static void decide_start(struct trial *trial)
                                       "it had saved one, name it in run.resume_from"));
     }
     trial->resume->is_fallback = saves->failures > 0;
-    if (saves->failures > 0 && !trial->resumed) {
-        report_restart(trial, "failed each time that it was given its earlier files, "
-                              "and starts without them");
+    trial->resume->can_go_back =
+        trial->resumed && saves->failures == 0 && saves->numbers.len > 1;
+    if (saves->failures > 1 && !trial->resumed) {
+        warn_user(trial, "failed each time that it was given its earlier files, "
+                         "and starts without them");
     }
 }
 
@@ -166,6 +171,11 @@ void trial_resume_add_words(struct trial *trial, struct trial_words *words)
         self->latest_path =
             fsx_path_join(roots[self->saves.latest_place], self->saves.latest);
     }
+    if (self->latest_path != NULL && needs_latest(words->spec)) {
+        AUTO_FREE char *line =
+            mem_printf("resuming from '%s'", show_path(self->saves.latest).text);
+        artifacts_warn(trial, str_from(line));
+    }
     words->resume = self->uses_checkpoint_dir;
     words->latest_checkpoint = self->latest_path;
     words->adds_resume_args = self->latest_path != NULL || !needs_latest(words->spec);
@@ -235,6 +245,29 @@ static bool has_started_over(const struct trial *trial)
            && metric_names_started_over(trial->names, metric);
 }
 
+/* A program that saves before it evaluates never repeats an interrupted evaluation. */
+bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points)
+{
+    struct trial_resume *self = trial != NULL ? trial->resume : NULL;
+    if (self == NULL || !trial->resumed || trial->has_objective
+        || trial->start.gap_step == 0) {
+        return true;
+    }
+    const char *metric = text_or(trial->sweep->spec->objective.metric, "");
+    size_t at = 0;
+    while (at < points->len && strcmp(points->points[at].name, metric) != 0) {
+        at++;
+    }
+    self->is_ahead |= at < points->len
+                      && points->points[at].step >= trial->start.gap_step
+                      && !metric_names_counted(trial->names, metric);
+    if (self->is_ahead && self->can_go_back) {
+        helper_attempt_kill(&trial->process);
+        return false;
+    }
+    return true;
+}
+
 static void poll_trial(struct trial *trial)
 {
     struct trial_resume *self = trial->resume;
@@ -283,16 +316,28 @@ static enum saves_end end_of(const struct trial *trial)
                            || end->signal == SIGTERM || trial->gpus.out_of_memory
                            || trial->no_space || trial->spoiled
                            || trial->restart != NULL;
-    return trial->resume->has_started_over ? SAVES_DISCARDED
-           : has_other_cause               ? SAVES_STOPPED
-           : end->exit_code == 0           ? SAVES_EXITED
-                                           : SAVES_FAILED;
+    if (trial->resume->has_started_over) {
+        return SAVES_DISCARDED;
+    }
+    if (trial->resume->is_ahead && trial->resume->can_go_back) {
+        return SAVES_AHEAD;
+    }
+    if (has_other_cause) {
+        return trial->is_paused && end->term_sent && !end->kill_sent && !end->signalled
+                   ? SAVES_PAUSED
+                   : SAVES_KILLED;
+    }
+    return end->exit_code == 0 ? SAVES_EXITED : SAVES_FAILED;
 }
 
 void trial_resume_exited(struct trial *trial)
 {
     trial->resume->has_started_over = has_started_over(trial);
     trial->resume->saves.has_trained |= trial->has_objective;
+    /* It had no step left, so the last one's report may be the missing one. */
+    trial->resume->is_ahead |= trial->resume->can_go_back && trial->start.gap_step > 0
+                               && !trial->has_objective && !trial->told
+                               && end_of(trial) == SAVES_EXITED;
 }
 
 bool trial_resume_save(struct trial *trial)
@@ -312,7 +357,7 @@ bool trial_resume_save(struct trial *trial)
                     : saves->watch.seen.models != saves->first_models
                           || (saves->has_trained
                               && saves->watch.seen.digest != self->digest_at_objective);
-    return !self->has_started_over;
+    return end_of(trial) < SAVES_AHEAD;
 }
 
 void trial_resume_protect(const struct trial *trial, struct trial_manifest *manifest)
@@ -351,12 +396,19 @@ void trial_resume_report(struct trial *trial)
         return;
     }
     if (self->has_started_over) {
-        report_restart(
+        warn_user(
             trial,
             "did not continue from its earlier files, and starts again without them; "
             "if the program needs an option to resume, add it as run.resume");
         trial->restart =
             mem_strdup("its steps started over, so its earlier files are discarded");
+    } else if (end_of(trial) == SAVES_AHEAD) {
+        trial->restart = mem_strdup(
+            "its checkpoint may be ahead of its reports, so it goes back one save");
+    } else if (self->is_ahead) {
+        warn_user(
+            trial,
+            "was interrupted between a save and its report, so its curve lacks a step");
     } else if (end_of(trial) == SAVES_FAILED && self->saves.failures > 0) {
         trial->restart =
             mem_strdup("it failed before it had continued from its earlier files");

@@ -136,6 +136,7 @@ static void judge_sample(struct trial_stop *self)
         return;
     }
     self->is_over = true;
+    trial->is_paused = !is_saving;
     terminate(trial, self->term.grace_ms);
     if (is_saving) {
         warn_of_cut_save(trial);

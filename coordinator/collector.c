@@ -21,6 +21,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "coordinator/coordinator_internal.h"
+#include "package/rules/entry_names.h"
 #include "proto/bundle.h"
 #include "proto/transport.h"
 #include "proto/wire/wire.h"
@@ -226,7 +227,7 @@ static void run_dispose(struct collector *collector)
     while (collector->checkpoints.len > 0) {
         AUTO_FREE char *dir = vec_pop(&collector->checkpoints);
         AUTO_FREE char *steps = mem_printf("%s.steps", dir); /* agent/checkpoint.c */
-        AUTO_FREE char *files = mem_printf("%s.files", dir);
+        AUTO_FREE char *files = mem_printf("%s" TRIAL_FILES_SUFFIX, dir);
         IGNORE_ERR(fsx_remove_tree(dir, NULL), "it only takes space");
         IGNORE_ERR(fsx_remove_tree(files, NULL), "likewise");
         unlink(steps);

@@ -35,8 +35,7 @@ static inline enum continuation continuation_of(const struct record *record)
 static inline bool ended_is_interruption(const struct rec_ended *ended)
 {
     return ended->state == TRIAL_QUEUED || ended->state == TRIAL_CANCELLED
-           || ended->end == END_LOST || ended->end == END_PREEMPTED
-           || ended->end == END_TIMEOUT;
+           || ended->state == TRIAL_FAILED;
 }
 
 #endif

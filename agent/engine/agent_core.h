@@ -397,6 +397,7 @@ struct agent_fx_start {
     bool fresh;    /* with an empty checkpoint folder */
     bool has_seed; /* as in msg_assign */
     uint32_t seed;
+    int64_t gap_step;
 };
 
 struct agent_fx_term {

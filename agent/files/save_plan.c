@@ -13,6 +13,8 @@
 #define OPEN_MS_MAX       10000
 #define OPEN_MODEL_MS_MAX 120000
 #define BYTES_PER_MS_MIN  1000
+/* Files that are written closer together belong to one save. */
+#define SAME_SAVE_S 10
 /* A stop does not wait for a model that grows by less in this time. */
 #define SAVE_BYTES_MIN ((uint64_t)256 * 1024)
 #define STALLED_MS_MAX 10000
@@ -45,7 +47,7 @@ struct save_summary save_summary_of(const struct trial_manifest *manifest)
     struct save_summary summary = { .digest = 0 };
     for (size_t i = 0; i < manifest->files.len; i++) {
         const struct trial_file *file = manifest->files.ptr[i];
-        if (!trial_file_is_state(file)) {
+        if (!trial_file_is_state(file) || file->is_link) {
             continue;
         }
         const uint64_t facts[] = { str_hash64(str_from(file->name)), file->place,
@@ -62,6 +64,40 @@ struct save_summary save_summary_of(const struct trial_manifest *manifest)
     return summary;
 }
 
+bool save_is_partial(const struct trial_manifest *snapshot,
+                     const struct trial_manifest *now)
+{
+    struct map_str by_name = { 0 };
+    AUTO_VEC VEC(struct trial_file) unchanged = { 0 };
+    const struct trial_file *rewritten = NULL; /* the last of them, as it was */
+    for (size_t i = 0; i < now->files.len; i++) {
+        map_str_set(&by_name, str_from(now->files.ptr[i]->name), now->files.ptr[i]);
+    }
+    for (size_t i = 0; i < snapshot->files.len; i++) {
+        const struct trial_file *old = snapshot->files.ptr[i];
+        const struct trial_file *file = map_str_get(&by_name, str_from(old->name));
+        if (file == NULL || file->place != old->place || old->is_link
+            || !trial_file_is_state(old)) {
+            continue;
+        }
+        if (trial_file_compare_times(file, old) == 0) {
+            vec_push(&unchanged, *old);
+        } else if (path_is_model(old->name)
+                   && (rewritten == NULL
+                       || trial_file_compare_times(old, rewritten) > 0)) {
+            rewritten = old;
+        }
+    }
+    map_str_fini(&by_name);
+    bool found = false;
+    for (size_t i = 0; rewritten != NULL && i < unchanged.len && !found; i++) {
+        found = trial_file_compare_times(&unchanged.ptr[i], rewritten) >= 0
+                && unchanged.ptr[i].modified.tv_sec - rewritten->modified.tv_sec
+                       <= SAME_SAVE_S;
+    }
+    return found;
+}
+
 /* ---- the latest checkpoint ---- */
 
 static bool ends_with_pattern(const char *path, const char *pattern)
@@ -74,7 +110,8 @@ static bool ends_with_pattern(const char *path, const char *pattern)
     return found;
 }
 
-/* 0: it is none. The best model is often saved later, and without the optimizer. */
+/* 0: it is none. The best model, an average and parts of the state are often saved
+ * later. */
 static int checkpoint_rank(const struct trial_file *file)
 {
     const char *name = text_base_name(file->name);
@@ -82,9 +119,9 @@ static int checkpoint_rank(const struct trial_file *file)
         || glob_match_any(".* *.tmp *.new *.part *.txt *.png", name)) {
         return 0;
     }
-    return strstr(name, "best") != NULL                                  ? 1
-           : glob_match_any("*last* *latest* *checkpoint* *ckpt*", name) ? 3
-                                                                         : 2;
+    return glob_match_any("*best* ema* *[._-]ema* *optim* *sched*", name) ? 1
+           : glob_match_any("*last* *latest* *checkpoint* *ckpt*", name)  ? 3
+                                                                          : 2;
 }
 
 /* Within one tick of the clock, step-10 follows step-9. */

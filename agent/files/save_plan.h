@@ -23,6 +23,11 @@ struct save_summary {
 bool trial_file_is_state(const struct trial_file *file);
 struct save_summary save_summary_of(const struct trial_manifest *manifest);
 
+/* Whether the program ended between two files of a save: it has rewritten one since the
+ * snapshot, but not another that followed it closely then. */
+bool save_is_partial(const struct trial_manifest *snapshot,
+                     const struct trial_manifest *now);
+
 /* The newest entry whose path ends with the pattern. Without one, the newest of the
  * files that look most like a checkpoint. NULL: there is none. */
 const struct trial_file *latest_checkpoint(const struct trial_manifest *manifest,

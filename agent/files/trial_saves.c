@@ -62,6 +62,16 @@ static uint64_t newest(const struct trial_saves *saves)
     return saves->numbers.len > 0 ? saves->numbers.ptr[saves->numbers.len - 1] : 0;
 }
 
+/* Of the snapshot before this one; 0: none. */
+static uint64_t number_before(const struct trial_saves *saves, uint64_t number)
+{
+    uint64_t found = 0;
+    for (size_t i = 0; i < saves->numbers.len && saves->numbers.ptr[i] < number; i++) {
+        found = saves->numbers.ptr[i];
+    }
+    return found;
+}
+
 /* Those between the two numbers, apart from the trusted one. */
 static void remove_between(struct trial_saves *saves, uint64_t after, uint64_t before)
 {
@@ -88,7 +98,7 @@ take_snapshot(struct trial_saves *saves, struct snapshot_source source, struct e
     enum err_code code = snapshot_take(path, source, err);
     if (code == ERR_OK) {
         vec_push(&saves->numbers, number);
-        remove_between(saves, saves->inherited, number);
+        remove_between(saves, saves->inherited, number_before(saves, number));
     }
     return code;
 }
@@ -199,6 +209,47 @@ static void list_abandoned_copy(const struct trial_saves *saves,
     }
 }
 
+static void unmark_open_files(const struct trial_manifest *manifest)
+{
+    for (size_t i = 0; i < manifest->files.len; i++) {
+        const struct trial_file *file = manifest->files.ptr[i];
+        struct stat status;
+        if (file->is_open && stat(file->path, &status) == 0) {
+            IGNORE_ERR(chmod(file->path, status.st_mode & 0777), "it may be gone");
+        }
+    }
+}
+
+/* Makes the attempt's files the newest snapshot, unless they have an unfinished save.
+ */
+static enum err_code keep_or_roll_back(struct trial_saves *saves,
+                                       struct snapshot_source source,
+                                       enum saves_end end,
+                                       struct err *err)
+{
+    uint64_t last = newest(saves);
+    AUTO_FREE char *path = snapshot_path(saves, last);
+    CLEANUP(trial_manifest_fini) struct trial_manifest listed = snapshot_list(path);
+    struct save_summary now = save_summary_of(source.manifest);
+    saves->was_cut =
+        end == SAVES_PAUSED
+            ? now.has_open_model
+            : end != SAVES_EXITED
+                  && (now.is_writing || save_is_partial(&listed, source.manifest));
+    if (saves->was_cut || saves->failures > 0) {
+        return roll_back(saves, err);
+    }
+    unmark_open_files(source.manifest);
+    saves->inherited = last;
+    saves->trusted = 0;
+    enum err_code code = take_snapshot(saves, source, err);
+    if (code == ERR_OK && now.digest == save_summary_of(&listed).digest) {
+        remove_between(saves, number_before(saves, last),
+                       last + 1); /* only logs differ */
+    }
+    return code;
+}
+
 /* ---- before an attempt ---- */
 
 /* Returns the path of an earlier attempt's marker (owned), or NULL. */
@@ -237,12 +288,9 @@ take_over(struct trial_saves *saves, const char *marker, struct err *err)
     if (marker != NULL) {
         list_abandoned_copy(saves, marker, &manifest);
     }
-    saves->was_cut = save_summary_of(&manifest).is_writing;
-    enum err_code code =
-        saves->was_cut || saves->failures > 0
-            ? roll_back(saves, err)
-            : take_snapshot(
-                saves, (struct snapshot_source){ &manifest, .may_copy = true }, err);
+    enum err_code code = keep_or_roll_back(
+        saves, (struct snapshot_source){ &manifest, .may_copy = true }, SAVES_KILLED,
+        err);
     saves->inherited = newest(saves);
     return code == ERR_OK && marker != NULL ? fsx_remove_tree(marker, err) : code;
 }
@@ -319,25 +367,16 @@ trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err)
 
 /* ---- during and after it ---- */
 
-/* The other snapshots were there in case that the program could not start. */
+/* The other snapshots were there in case that the program could not start. The one
+ * before the trusted one is still needed if a report turns out to be missing. */
 static void note_training(struct trial_saves *saves, struct save_summary now)
 {
     saves->has_trained |= now.models != saves->first_models && !now.is_writing;
     if (saves->has_trained) {
-        remove_between(saves, 0, saves->inherited + 1);
+        remove_between(saves, 0, number_before(saves, saves->trusted));
+        remove_between(saves, saves->trusted, saves->inherited + 1);
         IGNORE_ERR(saves->failures > 0 && set_failures(saves, 0, NULL),
                    "a missing file is 0 too");
-    }
-}
-
-static void unmark_open_files(const struct trial_manifest *manifest)
-{
-    for (size_t i = 0; i < manifest->files.len; i++) {
-        const struct trial_file *file = manifest->files.ptr[i];
-        struct stat status;
-        if (file->is_open && stat(file->path, &status) == 0) {
-            IGNORE_ERR(chmod(file->path, status.st_mode & 0777), "it may be gone");
-        }
     }
 }
 
@@ -380,14 +419,14 @@ settle_files(struct trial_saves *saves, enum saves_end end, struct err *err)
     CLEANUP(trial_manifest_fini) struct trial_manifest manifest = list_files(saves);
     saves->watch.seen = save_summary_of(&manifest);
     saves->has_trained |= end == SAVES_EXITED;
-    saves->was_cut = end != SAVES_EXITED && saves->watch.seen.is_writing;
     note_training(saves, saves->watch.seen);
     if (end == SAVES_DISCARDED) {
         saves->trusted = 0;
         remove_between(saves, 0, UINT64_MAX);
         return roll_back(saves, err);
     }
-    if (end == SAVES_FAILED && !saves->has_trained && saves->inherited > 0) {
+    if (end == SAVES_AHEAD
+        || (end == SAVES_FAILED && !saves->has_trained && saves->inherited > 0)) {
         /* If it fails from scratch too, the files were not the cause. */
         remove_between(saves, saves->inherited, UINT64_MAX);
         return set_failures(saves, saves->trusted > 0 ? saves->failures + 1 : 0, err)
@@ -395,12 +434,8 @@ settle_files(struct trial_saves *saves, enum saves_end end, struct err *err)
                    ? roll_back(saves, err)
                    : err->code;
     }
-    if (saves->was_cut || saves->failures > 0) {
-        return roll_back(saves, err);
-    }
-    unmark_open_files(&manifest);
-    saves->inherited = newest(saves); /* an exception may have closed half a file */
-    return take_snapshot(saves, (struct snapshot_source){ .manifest = &manifest }, err);
+    return keep_or_roll_back(saves, (struct snapshot_source){ .manifest = &manifest },
+                             end, err);
 }
 
 bool trial_saves_end(struct trial_saves *saves, enum saves_end end)

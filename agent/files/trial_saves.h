@@ -57,8 +57,10 @@ void trial_saves_confirm(struct trial_saves *saves);
 
 enum saves_end {
     SAVES_EXITED, /* by itself and successfully, so open files are complete */
-    SAVES_STOPPED,
+    SAVES_PAUSED, /* stopped between two saves, so other open files are logs */
+    SAVES_KILLED,
     SAVES_FAILED, /* perhaps because of the files that it was given */
+    SAVES_AHEAD,  /* the snapshot is ahead of the reports, so the one before is tried */
     SAVES_DISCARDED
 };
 

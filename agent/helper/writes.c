@@ -138,10 +138,15 @@ static bool is_copied_for_update(const char *real, off_t size)
                && size <= (off_t)disk.f_bavail * disk.f_bsize / FREE_SPACE_PARTS);
 }
 
+static bool is_full(int error)
+{
+    return error == ENOSPC || error == EDQUOT || error == EFBIG;
+}
+
 /* The program must not replace a file that could not be saved. */
 static void exit_if_full(const char *path)
 {
-    if (errno == ENOSPC || errno == EDQUOT || errno == EFBIG) {
+    if (is_full(errno)) {
         (void)dprintf(STDERR_FILENO, "winnow: no space to back up '%s'\n", path);
         _exit(1);
     }
@@ -460,6 +465,7 @@ static int after_open(int fd, int flags)
     if ((flags & O_ACCMODE) != O_RDONLY && !(flags & O_APPEND) && has_writer_entry(fd)
         && getenv("WINNOW_CHECKPOINT_DIR") != NULL) {
         mark_open(fd);
+        error = 0; /* unmark must not see an older one */
     }
     errno = error;
     return fd;
@@ -470,12 +476,13 @@ static bool is_marked(int fd)
     return has_writer_entry(fd) && writers[fd] != 0 && writers[fd] == getpid();
 }
 
+/* A program also closes the file after a write has failed. */
 static void unmark(int fd)
 {
     struct stat status;
     writers[fd] = 0;
-    if (sys_stat(fd, "", &status, AT_EMPTY_PATH) && S_ISREG(status.st_mode)
-        && (status.st_mode & WRITES_OPEN_MODE)) {
+    if (!is_full(errno) && sys_stat(fd, "", &status, AT_EMPTY_PATH)
+        && S_ISREG(status.st_mode) && (status.st_mode & WRITES_OPEN_MODE)) {
         fchmod(fd, status.st_mode & ~WRITES_OPEN_MODE);
     }
 }

@@ -72,16 +72,17 @@ struct attempt {
     int64_t start_ms;   /* wall clock of the agent; 0: its start is not recorded */
     uint64_t node_ends; /* of its node when it started */
     bool started;
-    bool suspect;          /* lease over: its trial is queued again */
-    bool prefetch;         /* waits at the agent for one of its sweep to end */
-    bool follows_failure;  /* its agent was failing when it was assigned */
-    bool fresh;            /* starts with an empty checkpoint directory */
-    bool may_continue;     /* its steps will show if it continues the trial's curve */
-    bool discards_resume;  /* it started over after an attempt that had resumed */
-    enum stop_reason stop; /* asked to stop, and why */
-    int32_t stop_rung;     /* … at a rung from which it may be promoted; -1: no */
-    uint64_t seq;          /* entries up to here are recorded */
-    uint64_t log_bytes;    /* log bytes up to here are recorded */
+    bool suspect;         /* lease over: its trial is queued again */
+    bool prefetch;        /* waits at the agent for one of its sweep to end */
+    bool follows_failure; /* its agent was failing when it was assigned */
+    bool fresh;           /* starts with an empty checkpoint directory */
+    bool may_continue;    /* its steps will show if it continues the trial's curve */
+    bool discards_resume; /* it started over, although the last attempt had saved */
+    bool is_first_with_files; /* earlier ones ran without `run.checkpoint` */
+    enum stop_reason stop;    /* asked to stop, and why */
+    int32_t stop_rung;        /* … at a rung from which it may be promoted; -1: no */
+    uint64_t seq;             /* entries up to here are recorded */
+    uint64_t log_bytes;       /* log bytes up to here are recorded */
     uint64_t gpu_mask;
     bool has_uncollected; /* not recorded: a collected report had to wait */
     bool has_shared_gpu;  /* with another attempt, at any time */

@@ -200,6 +200,9 @@ static void apply_continuation(struct attempt *attempt, enum continuation contin
 {
     struct trial *trial = attempt->trial;
     struct joined *joined = trial->joined;
+    attempt->discards_resume |=
+        attempt->may_continue && continuation == CONTINUATION_NONE
+        && trial->last_end == END_PREEMPTED && joined_has_points(joined);
     attempt->may_continue = false;
     if (continuation == CONTINUATION_SILENT) {
         return;
@@ -226,6 +229,7 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
     }
     bool has_directory = joined != NULL && joined->has_directory;
     if (has_directory) {
+        attempt->is_first_with_files = joined->holder == NULL;
         joined->holder = attempt->agent;
         joined->is_in_home = attempt->trial->sweep->saves_in_home = started->is_in_home;
     }
@@ -362,7 +366,7 @@ static void joined_take_end(const struct attempt *attempt, const struct record *
     bool is_needed =
         ended_is_interruption(ended)
             ? has_run && !joined->from_scratch && !record_discards_attempt(record)
-            : attempt->trial->resumed && ended->state != TRIAL_FAILED;
+            : attempt->trial->resumed;
     if (!joined->has_directory && !is_needed) {
         joined_destroy(mem_take(&attempt->trial->joined));
     }

@@ -182,6 +182,7 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
                        .fresh = fresh,
                        .has_seed = run_seed_has_moved(trial, revision),
                        .seed = trial->seed,
+                       .gap_step = continuation_gap_step(trial),
                        .revision = revision->number }
     };
     engine_send(effects, attempt->agent->peer, message);

@@ -11,6 +11,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/minmax.h"
 #include "coordinator/engine/apply/apply.h"
 
 /* The steps of the objective before the live attempt. */
@@ -39,6 +40,29 @@ static bool continues_at(struct earlier_steps earlier, int64_t step)
 {
     /* A program that reports by the clock does not begin at the same step twice. */
     return earlier.any && step > earlier.first && step >= earlier.second;
+}
+
+int64_t continuation_gap_step(const struct trial *trial)
+{
+    const struct joined *joined = trial->joined;
+    if (trial->sweep->rules < 10 || !trial_has_checkpoint(trial)
+        || joined->steps_counted) {
+        return 0;
+    }
+    int64_t last = 0;
+    int64_t stride =
+        0; /* the widest that is known; a lone step is one from the start */
+    for (size_t i = 0; i < joined->parts.len; i++) {
+        const struct joined_part *part = &joined->parts.ptr[i];
+        if (!part->any || part->first_step < 0 || part->top_step > INT64_MAX / 4) {
+            continue;
+        }
+        int64_t own = max_i64(part->second_step - part->first_step,
+                              part->top_step - part->below_top);
+        stride = max_i64(stride, own > 0 ? own : part->top_step - last);
+        last = part->top_step;
+    }
+    return stride > 0 ? last + 2 * stride : 0;
 }
 
 static void amend_start(struct engine *engine,
@@ -70,13 +94,13 @@ static char *report_restart(const struct attempt *attempt, struct effects *effec
                    (long long)earlier.top);
     bool had_failed = trial->last_end == END_FAILED || trial->last_end == END_EXITED
                       || trial->last_end == END_OOM;
-    if (!sweep->restart_warned && !had_failed) {
+    if (!sweep->restart_warned && !had_failed && !attempt->is_first_with_files) {
         const char *advice =
             !trial_has_checkpoint(trial)
                 ? "if the program can resume, add 'checkpoint: auto' to 'run'"
             : attempt->fresh ? "keep checkpoints in a directory that all agents share"
-                             : "check that the program loads its checkpoint, or add "
-                               "its option for that to 'run.resume'";
+                             : "if it had saved a checkpoint, add the option that "
+                               "loads it to 'run.resume'";
         sweep->restart_warned = true;
         engine_warn(
             effects, sweep->holder,

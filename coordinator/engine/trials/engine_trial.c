@@ -85,6 +85,7 @@ static void keep_started(struct engine *engine,
                          uint64_t seq,
                          struct effects *effects)
 {
+    kept_files_attempt_starts(engine, trial, effects);
     struct record record = record_for(trial, report->key, REC_STARTED);
     record.seq = seq;
     record.as.started = report->started;
@@ -597,8 +598,11 @@ static struct rec_ended ended_from_report(const struct engine *engine,
     /* A local checkpoint that is left behind in each job gets the trial nowhere, and
      * neither does one that the program cannot resume from. */
     bool moved = attempt->fresh && trial_holder(attempt->trial) != NULL;
-    ended.advanced =
-        !moved && !attempt->discards_resume && has_advanced(attempt->trial, report);
+    /* Only its steps show that a program resumes from a directory of its own. */
+    bool may_resume = trial_has_checkpoint(attempt->trial) || attempt->trial->resumed;
+    ended.checkpoint_changed &= may_resume || !attempt->discards_resume;
+    ended.advanced = !moved && may_resume && !attempt->discards_resume
+                     && has_advanced(attempt->trial, report);
     ended.counts = !ended.advanced && end_counts(engine, attempt, report);
     return ended;
 }

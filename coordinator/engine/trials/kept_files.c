@@ -192,17 +192,41 @@ static void review_all_rules(struct engine *engine,
     }
 }
 
+static void drop_files(struct engine *engine,
+                       const struct trial *run,
+                       const char *pattern,
+                       struct effects *effects)
+{
+    struct record record = { .kind = REC_ARTIFACTS_DROPPED,
+                             .key = { .sweep = run->sweep->key, .trial = run->number },
+                             .run_key = run->run_key,
+                             .as.artifacts_dropped.path = pattern };
+    engine_emit(engine, effects, &record);
+}
+
 /* The first run has the trial's files. */
 static void
 drop_repeat(struct engine *engine, const struct trial *repeat, struct effects *effects)
 {
-    struct record record = { .kind = REC_ARTIFACTS_DROPPED,
-                             .key = { .sweep = repeat->sweep->key,
-                                      .trial = repeat->number },
-                             .run_key = repeat->run_key,
-                             .as.artifacts_dropped.path = WORK_FILES_PATTERN };
     if (keeps_work_files(sweep_newest(repeat->sweep))) {
-        engine_emit(engine, effects, &record);
+        drop_files(engine, repeat, WORK_FILES_PATTERN, effects);
+    }
+}
+
+/* Files that follow the trial are stored again, unless the program has removed them or
+ * they were half written. Earlier agents let none follow. */
+void kept_files_attempt_starts(struct engine *engine,
+                               const struct trial *trial,
+                               struct effects *effects)
+{
+    const struct agent *last =
+        trial_has_checkpoint(trial) ? trial->joined->holder : NULL;
+    if (last != NULL
+        && (trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO
+            || (trial->sweep->rules >= 10 && last->rules >= 10
+                && trial->live->agent->rules >= 10))) {
+        drop_files(engine, trial, WORK_FILES_PATTERN, effects);
+        drop_files(engine, trial, CHECKPOINT_FILES_PATTERN, effects);
     }
 }
 

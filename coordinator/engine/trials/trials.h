@@ -353,6 +353,10 @@ bool keeps_work_files(const struct revision *revision);
 bool keeps_checkpoints(const struct sweep_spec *spec);
 /* Whether its files would be neither kept nor resumed if it ended as pruned now. */
 bool attempt_discards_files(const struct attempt *attempt);
+/* Before the start of a later attempt is recorded. */
+void kept_files_attempt_starts(struct engine *engine,
+                               const struct trial *trial,
+                               struct effects *effects);
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects);
@@ -378,6 +382,8 @@ void keep_forward_warnings(struct engine *engine,
 
 /* ---- continuation.c: whether an attempt continues its trial's curve. */
 
+/* For msg_assign. */
+int64_t continuation_gap_step(const struct trial *trial);
 /* Before these points of the live attempt are recorded. */
 void continuation_see_points(struct engine *engine,
                              const struct attempt *attempt,

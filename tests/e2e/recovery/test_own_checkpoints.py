@@ -4,6 +4,7 @@ import contextlib
 import glob
 import json
 import os
+import re
 import signal
 from pathlib import Path
 
@@ -12,13 +13,14 @@ from mock_pool import pool_program
 
 RUN = ("run", "p/s.yaml", "--http", "none")
 CURVE = [9, 3, 5, 6, 7, 8]
-# It prints, and then saves in place. At the point HOLD it waits for the test, once.
-TRAIN = """import glob, json, os, signal, sys, time
+# It prints, and then saves in place. At the point HOLD it waits or fails, once.
+TRAIN = """import contextlib, glob, json, os, signal, sys, time
 def hold(point):
     if point == HOLD and not os.path.exists(TOP + "/held"):
         open(TOP + "/held", "w").close()
-        while not os.path.exists(TOP + "/go"):
-            time.sleep(0.01)
+        if point.startswith("after"):
+            sys.exit(1)
+        time.sleep(600)
 def save(path):
     with open(path, "w") as file:
         print(" " * 2**21, file=file, flush=True)
@@ -26,32 +28,43 @@ def save(path):
         json.dump(state, file)
 def await_snapshot():
     pattern = os.environ["WINNOW_CHECKPOINT_DIR"] + ".files/save-*[0-9]/**/last.pt"
-    while not any(os.path.samefile(f, last) for f in glob.glob(pattern, recursive=True)):
+    while not os.path.exists(TOP + "/held"):
+        with contextlib.suppress(FileNotFoundError):
+            if any(os.path.samefile(f, last) for f in glob.glob(pattern, recursive=True)):
+                return
         time.sleep(0.05)
-out, source, saves_often = "out", "out/last.pt", True
+out, source, saves_often, saves_first = "out", "out/last.pt", True, False
 %s
 last = out + "/last.pt"
 state = {"epoch": 0, "best": 99, "directory": os.getcwd()}
 if source and os.path.exists(source):
     state = json.load(open(source))
+    if saves_often and int(open(out + "/epoch").read()) != state["epoch"]:
+        print("mixed", file=open(TOP + "/trained", "a"))
 else:
     os.makedirs(out + "/empty", exist_ok=True)
     if os.path.exists("given"):
         os.remove("given")
 for epoch in range(state["epoch"] + 1, 7):
-    if epoch == 4 and ".pt" in HOLD and not os.path.exists(TOP + "/held"):
+    if epoch == 4 and ".pt" in HOLD:
         await_snapshot()
     hold(f"epoch {epoch}")
     loss = CURVE[epoch - 1]
     for path in TOP + "/trained", "appended":
         print(epoch, file=open(path, "a"))
-    print(f"epoch={epoch} loss={loss}", flush=True)
     state["epoch"] = epoch
+    if saves_first:
+        save(last)
+        await_snapshot()
+        hold(f"evaluation {epoch}")
+    print(f"epoch={epoch} loss={loss}", flush=True)
     if loss < state["best"]:
         state["best"] = loss
         save("best.pt")
     if saves_often:
         save(last)
+        hold(f"after last.pt {epoch}")
+        print(epoch, file=open(out + "/epoch", "w"))
 assert state["directory"] == os.getcwd() and not os.path.exists("given")
 assert os.path.isdir(out + "/empty") and open("appended").read().split() == list("123456")
 """
@@ -66,6 +79,8 @@ PROGRAMS = {
     "above": ("out = '../out'; source = out + '/last.pt'", {}),
     "on a signal": ("saves_often = False; signal.signal(signal.SIGUSR1, lambda *_: save(last))",
                     {"save_signal": "SIGUSR1"}),
+    "before evaluating": ("saves_often, saves_first = False, True", {}),
+    "with an open log": ("log = open('results.txt', 'w')", {}),
     "never": ("source = None", {}),
     "refuses": ("os.mkdir(out)", {}),
 }
@@ -86,11 +101,11 @@ def curve(lab):
     return [point["value"] for point in lab.json("metrics", "s/0", "loss")]
 
 
-def start(lab, *options):
+def start(lab, *options, unreported=0):
     run = lab.start(*RUN, *options)
     wait_for("the program", lambda: os.path.exists(lab.path("held")))
     wait_for("its reports", lambda: lab.json("show", "s/0").get("metrics", {}).get("loss")
-             and len(curve(lab)) == len(lab.lines("trained")))
+             and len(curve(lab)) == len(lab.lines("trained")) - unreported)
     return run
 
 
@@ -117,7 +132,7 @@ def check_result(lab):
 def interruption(program, hold, event, trained, says=""):
     def test(lab):
         write_project(lab, program, hold)
-        run = start(lab)
+        run = start(lab, unreported=hold.startswith("evaluation"))
         if event == "crash":
             signal_family(run.pid, signal.SIGKILL)
         else:
@@ -126,7 +141,7 @@ def interruption(program, hold, event, trained, says=""):
         result = lab.winnow(*RUN)
         assert says in result.err, result
         epochs = "".join(lab.lines("trained"))
-        assert epochs.endswith("123456") if trained is None else epochs == trained, epochs
+        assert re.fullmatch(trained, epochs), epochs
         check_result(lab)
     test.__name__ = f"{program}, {event} at {hold}"
     return test
@@ -154,6 +169,16 @@ def another_fault_costs_no_checkpoint(lab):
     check_result(lab)
 
 
+def failure_between_two_files(lab):
+    write_project(lab, "by itself", "after last.pt 4",
+                  "open('stale', 'w').close()\nif os.path.exists(source): os.remove('stale')",
+                  run={"checkpoint": "auto", "retry": {"failed": 1}})
+    lab.winnow(*RUN)
+    equal("".join(lab.lines("trained")), "1234456")
+    check_result(lab)
+    assert "stale" not in lab.winnow("artifacts", "s/best").out
+
+
 def pruning_waits_for_the_save(lab):
     write_project(lab, "by itself", "", stop={"pruner": "patience", "patience": 1}, run={})
     lab.write("p/train.py", """import time
@@ -175,6 +200,10 @@ main(interruption("by itself", "epoch 4", "stop", "123456"),
      interruption("in artifacts", "last.pt 4", "crash", "1234456"),
      interruption("above", "epoch 4", "stop", "123456"),
      interruption("on a signal", "epoch 4", "stop", "123456"),
-     interruption("never", "epoch 4", "stop", None, "did not continue from its earlier files"),
+     interruption("before evaluating", "evaluation 4", "stop", "123456?456"),
+     interruption("before evaluating", "evaluation 6", "crash", "1234566"),
+     interruption("with an open log", "epoch 4", "stop", "123456"),
+     failure_between_two_files,
+     interruption("never", "epoch 4", "stop", "12312.*123456", "did not continue from its earlier files"),
      interruption("refuses", "epoch 4", "stop", "123123456", "starts without them"),
      preempted_during_a_save, pruning_waits_for_the_save, another_fault_costs_no_checkpoint)

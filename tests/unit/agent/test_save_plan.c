@@ -13,6 +13,7 @@ static const struct {
     { "out/checkpoint.pth.tar out/model_best.pth.tar", NULL, "out/checkpoint.pth.tar" },
     { "last.pt epoch_3.pt best.pt log.txt", NULL, "last.pt" },
     { "epoch_2.pt epoch_3.pt best.pt", NULL, "epoch_3.pt" },
+    { "checkpoint.pth checkpoint_ema.pth", NULL, "checkpoint.pth" },
     { "best.pt metrics.csv", NULL, "best.pt" },
     { "ckpt.pt ckpt.pt.tmp", NULL, "ckpt.pt" },
     { "monday/checkpoint.pt friday/checkpoint.pt", NULL, "friday/checkpoint.pt" },
