@@ -25,7 +25,6 @@ PROMOTE = ["--set", "stop={pruner: asha, mode: promote, min: 1, eta: 8}"]
 class Program(NamedTuple):
     command: str
     model: str
-    repeated: tuple = (STOP_EPOCH, KILL_EPOCH)  # the epochs since the last complete saves
 
 
 PROGRAMS = {
@@ -35,9 +34,7 @@ PROGRAMS = {
                        "--save_total_limit 2 --load_best_model_at_end true",
                        "best/model.safetensors"),
     "lightning": Program(f"option.py --lr {RATES}", "best.ckpt"),
-    # It resumes only from the save that the signal caused.
-    "requeue": Program(f"requeue.py --lr {RATES}", "best.ckpt",
-                       (STOP_EPOCH, STOP_EPOCH, KILL_EPOCH)),
+    "requeue": Program(f"requeue.py --lr {RATES}", "best.ckpt"),
 }
 
 
@@ -125,7 +122,7 @@ class Sweep:
 
     def compare(self, run):
         equal(self.results(run), self.expected, "results after the interruptions")
-        allowed = collections.Counter([*range(1, EPOCHS + 1), *self.program.repeated])
+        allowed = collections.Counter([*range(1, EPOCHS + 1), STOP_EPOCH, KILL_EPOCH])
         for number in self.trials:
             epochs = list(map(int, self.lab.lines(f"cut/epochs-{number}")))
             # Pausing interrupts one more epoch.

@@ -24,7 +24,7 @@ def hold(event, is_released=lambda: False):
         time.sleep(0.1)
 
 
-def begin_epoch(number, is_stopping=lambda: False):
+def spend_epoch(number, is_stopping=lambda: False):
     global current
     current = number
     with record("epochs").open("a") as file:

@@ -16,8 +16,11 @@ class Regression(L.LightningModule):
         self.line = task.Line()
 
     def training_step(self, batch, batch_idx):
-        events.begin_epoch(self.current_epoch + 1, lambda: self.trainer.received_sigterm)
         return self.line(**batch)["loss"]
+
+    def on_train_batch_end(self, outputs, batch, batch_idx):
+        # After a save within a batch, Lightning itself numbers all later steps one higher.
+        events.spend_epoch(self.current_epoch + 1, lambda: self.trainer.received_sigterm)
 
     def validation_step(self, batch, batch_idx):
         self.log("val_loss", self.line(**batch)["loss"])

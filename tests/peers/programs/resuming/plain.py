@@ -23,7 +23,7 @@ if args.resume:
     done, best = state["epoch"], state["best"]
 
 for epoch in range(done + 1, task.EPOCHS + 1):
-    events.begin_epoch(epoch)
+    events.spend_epoch(epoch)
     optimizer.zero_grad()
     model(**default_collate(task.TRAINING))["loss"].backward()
     optimizer.step()

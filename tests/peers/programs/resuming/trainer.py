@@ -8,7 +8,7 @@ import task
 
 class Events(TrainerCallback):
     def on_step_begin(self, args, state, control, **kwargs):
-        events.begin_epoch(state.global_step + 1)
+        events.spend_epoch(state.global_step + 1)
 
 
 args, = HfArgumentParser(TrainingArguments).parse_args_into_dataclasses()
