@@ -214,6 +214,28 @@ static void find_expired(struct store *store,
     }
 }
 
+/* The files of earlier attempts, provided that the record's attempt has stored some. */
+static void
+find_replaced(struct db *db, const struct record *record, struct artifact_paths *paths)
+{
+    struct stmt *row = stmt_of(db, SQL_ARTIFACTS_BY_SIZE, record->run_key);
+    bool has_newer = false;
+    while (stmt_next(row)) {
+        const char *path = col_text(row, 0);
+        if (!artifact_rule_covers(record->as.artifacts_dropped.path, path)) {
+            continue;
+        }
+        if (col_i64(row, 3) < record->key.attempt) {
+            vec_push(&paths->items, mem_strdup(path));
+        } else {
+            has_newer = true;
+        }
+    }
+    for (size_t i = 0; !has_newer && i < paths->items.len; i++) {
+        mem_free(mem_take(&paths->items.ptr[i]));
+    }
+}
+
 static void
 find_discarded(struct db *db, const struct record *record, struct artifact_paths *paths)
 {
@@ -229,8 +251,10 @@ find_discarded(struct db *db, const struct record *record, struct artifact_paths
 void artifacts_keep(struct store *store, const struct record *record)
 {
     struct artifact_paths paths = { { 0 } };
-    if (record->kind == REC_ARTIFACTS_DROPPED
-        && !kept_files_await_successor(store, record)) {
+    if (record->kind == REC_ARTIFACTS_DROPPED && record->key.attempt != 0) {
+        find_replaced(&store->db, record, &paths);
+    } else if (record->kind == REC_ARTIFACTS_DROPPED
+               && !kept_files_await_successor(store, record)) {
         find_expired(store, record, &paths);
     } else if (record_discards_attempt(record)) {
         find_discarded(&store->db, record, &paths);

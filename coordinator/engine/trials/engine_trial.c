@@ -85,7 +85,6 @@ static void keep_started(struct engine *engine,
                          uint64_t seq,
                          struct effects *effects)
 {
-    kept_files_attempt_starts(engine, trial, effects);
     struct record record = record_for(trial, report->key, REC_STARTED);
     record.seq = seq;
     record.as.started = report->started;

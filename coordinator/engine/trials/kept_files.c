@@ -192,15 +192,19 @@ static void review_all_rules(struct engine *engine,
     }
 }
 
+/* attempt: the one whose files replace them, or 0 to drop them all. */
 static void drop_files(struct engine *engine,
                        const struct trial *run,
                        const char *pattern,
+                       uint32_t attempt,
                        struct effects *effects)
 {
-    struct record record = { .kind = REC_ARTIFACTS_DROPPED,
-                             .key = { .sweep = run->sweep->key, .trial = run->number },
-                             .run_key = run->run_key,
-                             .as.artifacts_dropped.path = pattern };
+    struct record record = {
+        .kind = REC_ARTIFACTS_DROPPED,
+        .key = { .sweep = run->sweep->key, .trial = run->number, .attempt = attempt },
+        .run_key = run->run_key,
+        .as.artifacts_dropped.path = pattern
+    };
     engine_emit(engine, effects, &record);
 }
 
@@ -209,24 +213,21 @@ static void
 drop_repeat(struct engine *engine, const struct trial *repeat, struct effects *effects)
 {
     if (keeps_work_files(sweep_newest(repeat->sweep))) {
-        drop_files(engine, repeat, WORK_FILES_PATTERN, effects);
+        drop_files(engine, repeat, WORK_FILES_PATTERN, 0, effects);
     }
 }
 
-/* Files that follow the trial are stored again, unless the program has removed them or
- * they were half written. Earlier agents let none follow. */
-void kept_files_attempt_starts(struct engine *engine,
-                               const struct trial *trial,
-                               struct effects *effects)
+/* The last attempt has stored all files that followed the trial, so the others were
+ * removed by the program or half written. Only `auto` rules out older agents, on which
+ * files do not follow. */
+static void drop_earlier_attempts(struct engine *engine,
+                                  const struct trial *trial,
+                                  struct effects *effects)
 {
-    const struct agent *last =
-        trial_has_checkpoint(trial) ? trial->joined->holder : NULL;
-    if (last != NULL
-        && (trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO
-            || (trial->sweep->rules >= 10 && last->rules >= 10
-                && trial->live->agent->rules >= 10))) {
-        drop_files(engine, trial, WORK_FILES_PATTERN, effects);
-        drop_files(engine, trial, CHECKPOINT_FILES_PATTERN, effects);
+    if (trial->attempts > 1 && trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO
+        && (trial->state == TRIAL_FINISHED || trial->state == TRIAL_PRUNED)) {
+        drop_files(engine, trial, WORK_FILES_PATTERN, trial->attempts, effects);
+        drop_files(engine, trial, CHECKPOINT_FILES_PATTERN, trial->attempts, effects);
     }
 }
 
@@ -236,6 +237,7 @@ void kept_files_trial_ended(struct engine *engine,
 {
     const struct sweep *sweep = trial->sweep;
     struct ranking_draft ranking = { .first = 0 };
+    drop_earlier_attempts(engine, trial, effects);
     if (trials_kept(sweep) == 0) {
         return;
     }

@@ -353,10 +353,6 @@ bool keeps_work_files(const struct revision *revision);
 bool keeps_checkpoints(const struct sweep_spec *spec);
 /* Whether its files would be neither kept nor resumed if it ended as pruned now. */
 bool attempt_discards_files(const struct attempt *attempt);
-/* Before the start of a later attempt is recorded. */
-void kept_files_attempt_starts(struct engine *engine,
-                               const struct trial *trial,
-                               struct effects *effects);
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects);

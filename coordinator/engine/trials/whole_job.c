@@ -39,6 +39,6 @@ void judge_whole_job(const struct engine *engine,
                 "jobs with --time (for the pool srun, that of sbatch), or %s",
                 cause->len > 0 ? "; " : "",
                 sweep->spec->run.checkpoint == CHECKPOINT_NONE
-                    ? "add 'checkpoint: auto' to 'run' and save checkpoints"
+                    ? "set run.checkpoint to 'auto' and save checkpoints"
                     : "save checkpoints more often");
 }

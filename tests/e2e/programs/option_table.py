@@ -183,6 +183,7 @@ CONTROLLING = [
     Effect("retry g [--state cancelled]", "no trial to retry"),
     Effect("retry g [--where 'x > 1']", "no trial to retry"),
     Effect("retry g [--dry-run]", " 1 +failed", then="trials g --columns trial,state"),
+    TestedIn("retry [--clean]", "e2e/recovery/test_continuation.py:clean_retry"),
     Effect("exclude g 0 [--where 'x > 99']", "no further trial"),
     Effect("exclude g 0 [--dry-run]", "would be excluded"),
     Effect("exclude g 0 [--reason leak]", "leak", then="trials g"),
