@@ -249,7 +249,7 @@ static bool has_started_over(const struct trial *trial)
 bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points)
 {
     struct trial_resume *self = trial != NULL ? trial->resume : NULL;
-    if (self == NULL || !trial->resumed || trial->has_objective
+    if (self == NULL || !self->can_go_back || trial->has_objective
         || trial->start.gap_step == 0) {
         return true;
     }
@@ -259,13 +259,12 @@ bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *poin
         at++;
     }
     self->is_ahead |= at < points->len
-                      && points->points[at].step >= trial->start.gap_step
+                      && points->points[at].step == trial->start.gap_step
                       && !metric_names_counted(trial->names, metric);
-    if (self->is_ahead && self->can_go_back) {
+    if (self->is_ahead) {
         helper_attempt_kill(&trial->process);
-        return false;
     }
-    return true;
+    return !self->is_ahead;
 }
 
 static void poll_trial(struct trial *trial)
@@ -319,7 +318,7 @@ static enum saves_end end_of(const struct trial *trial)
     if (trial->resume->has_started_over) {
         return SAVES_DISCARDED;
     }
-    if (trial->resume->is_ahead && trial->resume->can_go_back) {
+    if (trial->resume->is_ahead) {
         return SAVES_AHEAD;
     }
     if (has_other_cause) {
@@ -405,10 +404,6 @@ void trial_resume_report(struct trial *trial)
     } else if (end_of(trial) == SAVES_AHEAD) {
         trial->restart = mem_strdup(
             "its checkpoint may be ahead of its reports, so it goes back one save");
-    } else if (self->is_ahead) {
-        warn_user(
-            trial,
-            "was interrupted between a save and its report, so its curve lacks a step");
     } else if (end_of(trial) == SAVES_FAILED && self->saves.failures > 0) {
         trial->restart =
             mem_strdup("it failed before it had continued from its earlier files");

@@ -42,27 +42,58 @@ static bool continues_at(struct earlier_steps earlier, int64_t step)
     return earlier.any && step > earlier.first && step >= earlier.second;
 }
 
+/* How far apart the reports of the first `count` attempts are. */
+struct report_spacing {
+    int64_t last;      /* step; -1: there is none */
+    int64_t widest;    /* interval within an attempt; 0: none had two reports */
+    int64_t last_span; /* the steps that the last attempt added */
+};
+
+static struct report_spacing spacing_of(const struct joined *joined, size_t count)
+{
+    struct report_spacing spacing = { .last = -1 };
+    for (size_t i = 0; i < count; i++) {
+        const struct joined_part *part = &joined->parts.ptr[i];
+        if (part->any && part->first_step >= 0 && part->top_step <= INT64_MAX / 4) {
+            spacing.widest =
+                max_i64(spacing.widest, max_i64(part->second_step - part->first_step,
+                                                part->top_step - part->below_top));
+            spacing.last_span = max_i64(part->top_step - max_i64(spacing.last, 0), 1);
+            spacing.last = part->top_step;
+        }
+    }
+    return spacing;
+}
+
 int64_t continuation_gap_step(const struct trial *trial)
 {
-    const struct joined *joined = trial->joined;
-    if (trial->sweep->rules < 10 || !trial_has_checkpoint(trial)
-        || joined->steps_counted) {
+    if (trial->sweep->rules < 10 || !trial_has_checkpoint(trial)) {
         return 0;
     }
-    int64_t last = 0;
-    int64_t stride =
-        0; /* the widest that is known; a lone step is one from the start */
-    for (size_t i = 0; i < joined->parts.len; i++) {
-        const struct joined_part *part = &joined->parts.ptr[i];
-        if (!part->any || part->first_step < 0 || part->top_step > INT64_MAX / 4) {
-            continue;
-        }
-        int64_t own = max_i64(part->second_step - part->first_step,
-                              part->top_step - part->below_top);
-        stride = max_i64(stride, own > 0 ? own : part->top_step - last);
-        last = part->top_step;
+    struct report_spacing known = spacing_of(trial->joined, trial->joined->parts.len);
+    int64_t interval = known.widest > 0 ? known.widest : known.last_span;
+    return known.last >= 0 ? known.last + 2 * interval : 0;
+}
+
+/* The agent could not go back a save. Reports that were lost are judge_gap's subject.
+ */
+static void warn_of_skipped_step(const struct trial *trial, struct effects *effects)
+{
+    const struct joined *joined = trial->joined;
+    const struct sweep_spec *spec = trial->sweep->gathers->spec;
+    const struct joined_part *own = &joined->parts.ptr[joined->parts.len - 1];
+    int64_t last = spacing_of(joined, joined->parts.len - 1).last;
+    int64_t interval = spacing_of(joined, joined->parts.len).widest;
+    struct joined_gap lost;
+    if (own->any && last >= 0 && interval > 0 && own->first_step >= last + 2 * interval
+        && objective_keeps_best(&spec->objective)
+        && !joined_gap(joined, spec, false, &lost)) {
+        engine_warn(
+            effects, trial->sweep->holder,
+            mem_printf("trial %u was interrupted between a save and its report, "
+                       "so its curve lacks step %lld",
+                       run_of_number(trial->number).trial, (long long)last + interval));
     }
-    return stride > 0 ? last + 2 * stride : 0;
 }
 
 static void amend_start(struct engine *engine,
@@ -155,6 +186,8 @@ void continuation_see_end(struct engine *engine,
         if (cause != NULL) {
             amend_start(engine, attempt, true, cause, effects);
         }
+    } else if (!ended->steps_counted && !joined->steps_counted) {
+        warn_of_skipped_step(trial, effects);
     }
 }
 

@@ -48,6 +48,12 @@ def own_directory_after_a_silent_attempt(lab):
     check(lab, [1.1, 2.1, 3.1, 4.3, 5.3])
 
 
+def own_directory_ahead_of_the_reports(lab):
+    result = run(lab, "run: {retry: {failed: 1, backoff: 0s}}\n", f"[ $epoch = 3 ] || {{ {PRINT}; }}", 0)
+    check(lab, [1.1, 2.1, 4.2, 5.2])
+    assert "its curve lacks step 3" in " ".join(result.err.split()), result
+
+
 def starting_over(lab):
     run(lab, "run: {retry: {failed: 1, backoff: 0s}}\n", PRINT + "; dir=$WINNOW_TMP", 0)
     check(lab, AGAIN)
@@ -87,5 +93,5 @@ def removal_takes_the_homes_checkpoints(lab):
     assert not os.path.exists(directory)
 
 
-main(own_directory_after_a_silent_attempt, starting_over, edited_code, clean_retry, appended_file,
-     rewritten_file, removal_takes_the_homes_checkpoints)
+main(own_directory_after_a_silent_attempt, own_directory_ahead_of_the_reports, starting_over,
+     edited_code, clean_retry, appended_file, rewritten_file, removal_takes_the_homes_checkpoints)
