@@ -52,6 +52,7 @@ static const struct abbreviation {
     { "resume", "--connect", "--co" },
     { "resume", "--home", "--ho" },
     { "resume", "--memory", "--m" },
+    { "retry", "--connect", "--c" },
     { "run", "--artifact-quota", "--a" },
     { "run", "--home", "--ho" },
     { "run", "--max-jobs", "--ma" },
