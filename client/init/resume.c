@@ -173,8 +173,8 @@ void resume_find(struct inference *init)
 static const char *find_existing(struct inference *init, const char *pattern)
 {
     glob_t found;
-    /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
     if (finds("^\\*(?:/|$)", str_from(pattern))
+        /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
         || glob(pattern, 0, NULL, &found) != 0) {
         return NULL;
     }

@@ -10,7 +10,7 @@ import threading
 from lab import equal, main, wait_for
 
 # Field 23 of Hello, `rules`, which is 3 for that release's agents.
-OLD_AGENT = (b"\xb8\x01\x09", b"\xb8\x01\x03")
+OLD_AGENT = (b"\xb8\x01\x0a", b"\xb8\x01\x03")
 # An endpoint that its coordinators do not have.
 OLD_COORDINATOR = (b"WHOAMI", b"WHOAMX")
 ECHO = """flavors: {command: {run: cat, rows: json}}

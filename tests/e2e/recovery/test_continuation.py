@@ -23,7 +23,8 @@ SAVES = "run: {checkpoint: local}\n"
 
 def run(lab, more="", report=PRINT, status=1):
     lab.write("p/t.sh", TRAIN % report)
-    lab.write("p/s.yaml", f"sweep: 1\nname: s\ncommand: sh t.sh {lab.folder} {{x}}\nspace: {{x: [a]}}\n"
+    lab.write("p/s.yaml",
+              f"sweep: 1\nname: s\ncommand: sh t.sh {lab.folder} {{x}}\nspace: {{x: [a]}}\n"
               f"objective: {{metric: val_loss, read: best}}\nsearch: {{sampler: grid}}\n{more}")
     return lab.winnow("run", "p/s.yaml", *LOCAL, status=status)
 
@@ -34,8 +35,8 @@ def retry(lab, *options):
 
 
 def curve(lab, *options):
-    rows = csv.DictReader(lab.winnow("metrics", "s/0", "val_loss", "-o", "csv", *options).out.splitlines())
-    return [float(row["value"]) for row in rows]
+    table = lab.winnow("metrics", "s/0", "val_loss", "-o", "csv", *options).out
+    return [float(row["value"]) for row in csv.DictReader(table.splitlines())]
 
 
 def check(lab, expected):
@@ -44,12 +45,14 @@ def check(lab, expected):
 
 
 def own_directory_after_a_silent_attempt(lab):
-    run(lab, "run: {retry: {failed: 2, backoff: 0s}}\n", "[ $WINNOW_ATTEMPT != 2 ] || exit 1; " + PRINT, 0)
+    run(lab, "run: {retry: {failed: 2, backoff: 0s}}\n",
+        "[ $WINNOW_ATTEMPT != 2 ] || exit 1; " + PRINT, 0)
     check(lab, [1.1, 2.1, 3.1, 4.3, 5.3])
 
 
 def own_directory_ahead_of_the_reports(lab):
-    result = run(lab, "run: {retry: {failed: 1, backoff: 0s}}\n", f"[ $epoch = 3 ] || {{ {PRINT}; }}", 0)
+    result = run(lab, "run: {retry: {failed: 1, backoff: 0s}}\n",
+                 f"[ $epoch = 3 ] || {{ {PRINT}; }}", 0)
     check(lab, [1.1, 2.1, 4.2, 5.2])
     assert "its curve lacks step 3" in " ".join(result.err.split()), result
 
@@ -66,7 +69,8 @@ def edited_code(lab, options=(), expected=JOINED):
     retry(lab, *options)
     check(lab, expected)
     best = lab.winnow("best", "s")
-    equal("trial 0 resumed with edited code" in " ".join((best.out + best.err).split()), not options)
+    equal("trial 0 resumed with edited code" in " ".join((best.out + best.err).split()),
+          not options)
     equal("winnow.code.resumed_from" in lab.json("show", "s/0")["tags"], not options)
 
 

@@ -204,6 +204,7 @@ main(interruption("by itself", "epoch 4", "stop", "123456"),
      interruption("before evaluating", "evaluation 6", "crash", "1234566"),
      interruption("with an open log", "epoch 4", "stop", "123456"),
      failure_between_two_files,
-     interruption("never", "epoch 4", "stop", "12312.*123456", "did not continue from its earlier files"),
+     interruption("never", "epoch 4", "stop", "12312.*123456",
+                  "did not continue from its earlier files"),
      interruption("refuses", "epoch 4", "stop", "123123456", "starts without them"),
      preempted_during_a_save, pruning_waits_for_the_save, another_fault_costs_no_checkpoint)

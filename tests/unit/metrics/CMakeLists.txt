@@ -14,3 +14,4 @@ add_unit_test(printed test_printed.c LIBS metrics base_sys)
 target_compile_definitions(test_printed PRIVATE
   "FIXTURES=\"${PROJECT_SOURCE_DIR}/tests/fixtures/printed\"")
 add_unit_test(duplicates test_duplicates.c LIBS metrics)
+add_unit_test(resumed_steps test_resumed_steps.c LIBS metrics)

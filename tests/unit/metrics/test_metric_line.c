@@ -493,75 +493,10 @@ static void test_valid_names(void **state)
     assert_false(metric_name_is_valid(str_from_n(longest, sizeof longest)));
 }
 
-/* An attempt under the newest rules, which crashes after a pause. Appends its steps of
- * val_loss, with "?" if counted and "!" if it started over. Returns its saved state. */
-static char *crashed_attempt(const char *saved, const char *text, struct strbuf *out)
-{
-    struct metric_rules *rules = rules_of(NULL, 0);
-    struct metric_names *names = metric_names_create();
-    struct metric_points points = { 0 };
-    struct str rest = str_from(text);
-    struct str line;
-    names->follows_steps = true;
-    metric_names_want(names, "val_loss");
-    if (saved != NULL) {
-        metric_names_resume(names, str_from(saved));
-    }
-    while (str_split_next(&rest, '\n', &line)) {
-        (str_chr(line, '\r') < line.len ? metric_drawing
-                                        : metric_line)(rules, names, line, 0, &points);
-    }
-    metric_line_tick(names, 1500, &points);
-    for (size_t i = 0; i < points.items.len; i++) {
-        if (strcmp(points.items.ptr[i].name, "val_loss") == 0) {
-            strbuf_addf(out, "%lld ", (long long)points.items.ptr[i].step);
-        }
-    }
-    strbuf_adds(out, metric_names_counted(names, "val_loss") ? "?" : "");
-    strbuf_adds(out, metric_names_started_over(names, "val_loss") ? "!" : "");
-    char *state = metric_names_save(names, false);
-    vec_fini(&points.items);
-    metric_names_destroy(names);
-    metric_rules_destroy(rules);
-    return state != NULL ? state : mem_strdup("");
-}
-
-#define EPOCH(n) "Epoch: [" #n "] [9/9] lr: 0.1\n * val_loss: 0." #n "\n"
-
-static void test_steps_across_a_crash(void **state)
-{
-    UNUSED(state);
-    static const struct {
-        const char *first, *resumed, *steps;
-    } cases[] = {
-        { EPOCH(1) EPOCH(2), EPOCH(2) EPOCH(3), "1 2 2 3 " },
-        { EPOCH(1) EPOCH(2), EPOCH(1) EPOCH(2), "1 2 1 2 !" },
-        { EPOCH(1) EPOCH(2), EPOCH(1), "1 2 1 " },
-        { EPOCH(0) EPOCH(1), EPOCH(0) EPOCH(2), "0 1 0 2 " },
-        { "val_loss=1\nval_loss=2", "val_loss=1\nval_loss=2", "0 1 ?0 1 ?" },
-        { "Epoch 3/9\nval_loss=1\n== EPOCH 4 ==\nbest epoch 1\nval_loss=2", "",
-          "3 4 " },
-        { "Epoch 1\nval_loss=1\nval_loss=2\nEpoch 2\nval_loss=3", "", "1 2 3 ?" },
-        { "epoch: 30\nnum_epoch 30\nval_loss=1", "", "0 ?" },
-        { "epoch=4 val_loss=1\r", "", "4 " },
-        { "Epoch 3: 100%|#| 9/9 [00:01<00:00, 9it/s, val_loss=0.3]\r"
-          "Epoch 3:   0%| | 0/9 [00:00<?, ?it/s, val_loss=0.3]\r",
-          "", "3 " },
-        { "{'eval_runtime': 1, 'val_loss': 0.3, 'epoch': 2.0}", "", "2 " },
-    };
-    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
-        AUTO_FREE char *saved = crashed_attempt(NULL, cases[i].first, &out);
-        mem_free(crashed_attempt(saved, cases[i].resumed, &out));
-        assert_string_equal(strbuf_cstr(&out), cases[i].steps);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_tokens),
-        TEST(test_steps_across_a_crash),
         TEST(test_names),
         TEST(test_wanted_names),
         TEST(test_numbers),
