@@ -51,7 +51,7 @@ def measure(winnow: str, checkpoint: str) -> tuple[float, float]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("winnow", type=os.path.abspath)
+    parser.add_argument("winnow", type=lambda path: str(Path(path).resolve()))
     parser.add_argument("--rounds", type=int, default=5)
     args = parser.parse_args()
     runs: dict[str, list[tuple[float, float]]] = {"none": [], "auto": []}
