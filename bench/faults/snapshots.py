@@ -4,7 +4,6 @@
 import argparse
 import json
 import os
-import resource
 import statistics
 import subprocess
 import sys
@@ -18,8 +17,8 @@ layers = [torch.nn.Linear(2048, 2048) for _ in range(8)]
 model = torch.nn.Sequential(*(part for layer in layers for part in (layer, torch.nn.Tanh())))
 optimizer = torch.optim.SGD(model.parameters(), float(sys.argv[1]), momentum=0.9)
 x = torch.randn(128, 2048)
-for epoch in range(1, 6):
-    for _ in range(8):
+for epoch in range(1, 4):
+    for _ in range(4):
         optimizer.zero_grad()
         loss = (model(x) - x).square().mean()
         loss.backward()
@@ -30,7 +29,9 @@ for epoch in range(1, 6):
 
 
 def written_mib() -> float:
-    return resource.getrusage(resource.RUSAGE_CHILDREN).ru_oublock / 2048
+    """By the whole machine, because the coordinator is no child of this process."""
+    counters = dict(line.split() for line in Path("/proc/vmstat").read_text().splitlines())
+    return int(counters["nr_dirtied"]) * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
 def measure(winnow: str, checkpoint: str) -> tuple[float, float]:
