@@ -113,7 +113,7 @@ def again_until_it_works(lab):
     wait_for("the first try", lambda: hook.got)
     wait_for("its reason", lambda: "status 503" in lab.winnow("explain").out)
     wait_for("the next try", lambda: hook.events() == ["finished"])
-    wait_for("no reason", lambda: "503" not in lab.winnow("explain").out)
+    wait_for("no reason", lambda: "status 503" not in lab.winnow("explain").out)
     coordinator.kill()
     equal(coordinator.err().count("not_notified"), 1)
 
