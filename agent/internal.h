@@ -215,6 +215,7 @@ void trial_inputs_destroy(struct trial_inputs *inputs);
 /* ---- trial_resume.c: an attempt's part in `run.checkpoint`, in the order of the
  * calls. From trial_resume_restore on, they need trial->resume. */
 
+struct reports;
 struct save_summary;
 struct trial_resume;
 
@@ -228,6 +229,7 @@ const char *trial_artifacts_dir(const struct trial *trial);
 void trial_resume_add_words(struct trial *trial, struct trial_words *words);
 /* False if the attempt is given up instead of reporting them. `trial` may be NULL. */
 bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points);
+struct reports trial_reports(const struct trial *trial);
 /* The result of the last poll. */
 const struct save_summary *trial_resume_last_seen(const struct trial *trial);
 /* After attempt_files_settle. Blocking; any thread. */

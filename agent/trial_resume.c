@@ -29,18 +29,18 @@ struct trial_resume {
     uint64_t first_digest, first_top_digest; /* of the checkpoint directory */
     bool uses_checkpoint_dir;                /* it had entries at the start */
     bool is_fallback; /* the attempts before it could not start */
-    bool can_go_back; /* to an older snapshot */
+    bool can_go_back; /* to an older snapshot, or to the start */
     bool is_ahead;    /* its checkpoint is ahead of the trial's reports */
     bool has_started_over;
     bool is_settled; /* see trial_saves_end */
 
     uv_work_t poll;
-    bool is_polling, has_reported, has_new_snapshot;
+    bool is_polling;
     struct mono polled_at;
     int64_t elapsed_ms, pause_ms;
-    uint64_t reports_at_snapshot;
     uint64_t digest_at_objective; /* of the files, when it first reported that */
     struct save_summary seen;
+    uint32_t early_saves; /* as in step_watch */
 };
 
 /* To the attempt's log, and to the user. */
@@ -90,7 +90,7 @@ static void decide_start(struct trial *trial)
     }
     trial->resume->is_fallback = saves->failures > 0;
     trial->resume->can_go_back =
-        trial->resumed && saves->failures == 0 && saves->numbers.len > 1;
+        trial->resumed && saves->can_go_back && trial->sweep->spec->rules >= 10;
     if (saves->failures > 1 && !trial->resumed) {
         warn_user(trial, "failed each time that it was given its earlier files, "
                          "and starts without them");
@@ -123,6 +123,7 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     trial->resume = mem_alloc(sizeof *trial->resume);
     *trial->resume = (struct trial_resume){ .trial = trial, .on_open = done };
     trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt);
+    trial->resume->saves.has_earlier_reports = trial->start.gap_step > 0;
     if (!checkpoint.is_used) {
         checkpoint_save_state(checkpoint.dir, NULL);
         done(trial);
@@ -202,6 +203,11 @@ enum err_code trial_resume_restore(struct trial *trial, struct err *err)
 
 /* ---- while the program runs ---- */
 
+struct reports trial_reports(const struct trial *trial)
+{
+    return (struct reports){ trial->reports, trial->step_ms };
+}
+
 static int64_t thread_cpu_ns(void)
 {
     struct timespec now = { 0 };
@@ -212,11 +218,9 @@ static int64_t thread_cpu_ns(void)
 static void poll_run(uv_work_t *work)
 {
     struct trial_resume *self = container_of(work, struct trial_resume, poll);
-    if (self->has_reported) {
-        trial_saves_confirm(&self->saves);
-    }
+    trial_saves_confirm(&self->saves);
     int64_t before_ns = thread_cpu_ns();
-    self->has_new_snapshot = trial_saves_poll(&self->saves, self->elapsed_ms);
+    trial_saves_poll(&self->saves, self->elapsed_ms);
     self->pause_ms = (thread_cpu_ns() - before_ns) * POLL_CPU_PARTS / NS_PER_MS;
     self->pause_ms = self->pause_ms < POLL_MS_MAX ? self->pause_ms : POLL_MS_MAX;
     self->pause_ms += network_fs_of(self->saves.dir) != NULL ? NETWORK_POLL_MS : 0;
@@ -229,8 +233,7 @@ static void poll_done(uv_work_t *work, int status)
     struct trial *trial = self->trial;
     self->is_polling = false;
     self->seen = self->saves.watch.seen;
-    self->reports_at_snapshot =
-        self->has_new_snapshot ? trial->reports : self->reports_at_snapshot;
+    self->early_saves = self->saves.step.early_saves;
     self->digest_at_objective =
         trial->has_objective ? self->digest_at_objective : self->seen.digest;
     trial_job_done(trial);
@@ -249,8 +252,7 @@ static bool has_started_over(const struct trial *trial)
 bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points)
 {
     struct trial_resume *self = trial != NULL ? trial->resume : NULL;
-    if (self == NULL || !self->can_go_back || trial->has_objective
-        || trial->start.gap_step == 0) {
+    if (self == NULL || !self->can_go_back || trial->has_objective) {
         return true;
     }
     const char *metric = text_or(trial->sweep->spec->objective.metric, "");
@@ -259,8 +261,12 @@ bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *poin
         at++;
     }
     self->is_ahead |= at < points->len
-                      && points->points[at].step == trial->start.gap_step
-                      && !metric_names_counted(trial->names, metric);
+                      && first_report_skips_a_step((struct first_report){
+                          .step = points->points[at].step,
+                          .gap_step = trial->start.gap_step,
+                          .has_step = !metric_names_counted(trial->names, metric),
+                          .was_unfinished = self->saves.was_unfinished,
+                          .early_saves = self->early_saves });
     if (self->is_ahead) {
         helper_attempt_kill(&trial->process);
     }
@@ -280,7 +286,7 @@ static void poll_trial(struct trial *trial)
     self->elapsed_ms = mono_diff_ms(clock_mono(), self->polled_at);
     self->polled_at = clock_mono();
     self->saves.has_trained |= trial->has_objective;
-    self->has_reported = trial->reports > self->reports_at_snapshot;
+    self->saves.reports = trial_reports(trial);
     self->is_polling = true;
     trial->takings++;
     int rc = uv_queue_work(trial->agent->loop, &self->poll, poll_run, poll_done);
@@ -331,12 +337,16 @@ static enum saves_end end_of(const struct trial *trial)
 
 void trial_resume_exited(struct trial *trial)
 {
-    trial->resume->has_started_over = has_started_over(trial);
-    trial->resume->saves.has_trained |= trial->has_objective;
+    struct trial_resume *self = trial->resume;
+    self->has_started_over = has_started_over(trial);
+    self->saves.has_trained |= trial->has_objective;
+    self->saves.reports = trial_reports(trial);
     /* It had no step left, so the last one's report may be the missing one. */
-    trial->resume->is_ahead |= trial->resume->can_go_back && trial->start.gap_step > 0
-                               && !trial->has_objective && !trial->told
-                               && end_of(trial) == SAVES_EXITED;
+    self->is_ahead |= self->can_go_back && !trial->has_objective && !trial->told
+                      && end_of(trial) == SAVES_EXITED
+                      && (self->saves.has_earlier_reports
+                          || (self->saves.was_unfinished && self->early_saves == 0
+                              && trial->sweep->spec->objective.metric != NULL));
 }
 
 bool trial_resume_save(struct trial *trial)

@@ -8,18 +8,15 @@
 #include "agent/agent_internal.h"
 #include "agent/files/save_plan.h"
 #include "agent/helper/tree.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/spec/save_signals.h"
 #include "core/work_files.h"
 
-#define SAMPLE_MS 20
-/* A save may begin some time after the report that it belongs to, and may pause between
- * its files. Both take longer in a slower program: this part of one of its steps. */
-#define QUIET_STEP_PARTS 4
-#define QUIET_MS_MIN     50
-#define QUIET_MS_MAX     3000
+#define SAMPLE_MS    20
+#define QUIET_MS_MIN 50
 
 #define SIGNAL_NUMBER(name) name,
 static const int save_signals[] = { 0, SAVE_SIGNALS(SIGNAL_NUMBER) };
@@ -29,7 +26,8 @@ struct trial_stop {
     struct agent_fx_term term;
     struct mono deadline, sampled_at;
     struct pause_watch watch;
-    uint64_t reports; /* of the trial, at the request */
+    uint64_t reports;  /* of the trial, at the request */
+    bool expects_save; /* the request came shortly after a report */
     bool is_over;
     bool awaits_save; /* the program has got `run.save_signal` */
     uint64_t digest;  /* of its files then */
@@ -78,18 +76,16 @@ static void sample_run(uv_work_t *work)
 
 static int64_t quiet_ms(const struct trial_stop *self)
 {
-    int64_t ms = self->trial->step_ms / QUIET_STEP_PARTS;
     if (self->awaits_save && !self->watch.has_saved) {
         return self->term.grace_ms;
     }
-    if (!self->term.follows_report && !self->watch.has_saved) {
+    if (!self->expects_save && !self->watch.has_saved) {
         return 0;
     }
     /* Otherwise a program that mostly saves would run to its end. */
     bool has_moved_on = self->trial->reports > self->reports + 1;
-    return ms < QUIET_MS_MIN || has_moved_on ? QUIET_MS_MIN
-           : ms > QUIET_MS_MAX               ? QUIET_MS_MAX
-                                             : ms;
+    return max_i64(QUIET_MS_MIN,
+                   has_moved_on ? 0 : save_delay_ms(trial_reports(self->trial)));
 }
 
 static void terminate(struct trial *trial, int64_t grace_ms)
@@ -204,6 +200,10 @@ void trial_stop_begin(struct trial *trial, struct agent_fx_term term)
     self->deadline = mono_add_ms(self->sampled_at, term.save_ms);
     self->subreaper = trial->gpus.subreaper;
     self->reports = trial->reports;
+    self->expects_save = term.follows_report
+                         || (trial->resume != NULL && trial->has_objective
+                             && mono_diff_ms(self->sampled_at, trial->reported_at)
+                                    < save_delay_ms(trial_reports(trial)));
     trial->stop = self;
     uv_timer_start(&trial->agent->stop_timer, on_timer, 0, 0);
 }

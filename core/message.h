@@ -152,7 +152,7 @@ struct msg_assign {
     uint32_t revision;
     bool has_seed; /* else the sweep file gives it (spec_run_seed) */
     uint32_t seed;
-    int64_t gap_step; /* resuming here or later skips a report; 0: unknown */
+    int64_t gap_step; /* a first report at this step skips one; 0: unknown */
 };
 
 struct msg_stop {

@@ -3,6 +3,7 @@
 #include "agent/files/save_plan.h"
 
 #include "base/glob.h"
+#include "base/minmax.h"
 #include "core/work_files.h"
 #include "package/rules/entry_names.h"
 #include "package/rules/file_rules.h"
@@ -18,6 +19,10 @@
 /* A stop does not wait for a model that grows by less in this time. */
 #define SAVE_BYTES_MIN ((uint64_t)256 * 1024)
 #define STALLED_MS_MAX 10000
+/* A save may begin some time after the report that it belongs to, and may pause between
+ * its files. Both take longer in a slower program: this part of one of its steps. */
+#define DELAY_STEP_PARTS 4
+#define DELAY_MS_MAX     3000
 
 bool path_is_log(const char *path)
 {
@@ -176,6 +181,46 @@ save_watch_step(struct save_watch *watch, struct save_summary now, int64_t elaps
     }
     watch->unsaved_ms = 0;
     return now.digest != watch->saved ? SAVE_SNAPSHOT : SAVE_WAIT;
+}
+
+int64_t save_delay_ms(struct reports reports)
+{
+    return min_i64(reports.step_ms / DELAY_STEP_PARTS, DELAY_MS_MAX);
+}
+
+void step_watch_step(struct step_watch *watch,
+                     struct save_summary now,
+                     struct reports reports,
+                     int64_t elapsed_ms)
+{
+    bool has_reported = reports.count != watch->reports;
+    bool is_saving = now.models != watch->models || now.has_open_model;
+    if (has_reported) {
+        watch->since_report_ms = 0;
+        watch->early_saves = 0;
+    }
+    /* A save may have begun right after the last check. */
+    bool follows_report =
+        reports.count > 0 && watch->since_report_ms <= save_delay_ms(reports);
+    if (is_saving && !watch->is_saving && !follows_report) {
+        /* A program that saves several times in a step resumes within the step. */
+        watch->is_unfinished = ++watch->early_saves == 1;
+    } else if (reports.count > 0 && watch->early_saves == 0 && !follows_report
+               && !is_saving) {
+        watch->is_unfinished = false;
+    }
+    watch->since_report_ms += has_reported ? 0 : elapsed_ms;
+    watch->reports = reports.count;
+    watch->models = now.models;
+    watch->is_saving = is_saving;
+}
+
+/* Without steps to compare, a second save before one report shows it. */
+bool first_report_skips_a_step(struct first_report report)
+{
+    return report.has_step && report.gap_step > 0
+               ? report.step == report.gap_step
+               : report.was_unfinished && report.early_saves == 1;
 }
 
 bool pause_watch_step(struct pause_watch *watch,

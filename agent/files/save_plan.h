@@ -50,6 +50,43 @@ enum save_action {
 enum save_action
 save_watch_step(struct save_watch *watch, struct save_summary now, int64_t elapsed_ms);
 
+/* ---- saves that come before their step's report ---- */
+
+/* Of the attempt's objective. */
+struct reports {
+    uint64_t count;
+    int64_t step_ms; /* the longest time between two */
+};
+
+/* The time after a report in which a save still belongs to it. */
+int64_t save_delay_ms(struct reports reports);
+
+/* A program that saves, evaluates and then saves its best model cannot resume from the
+ * first save: it would skip the rest of that step. */
+struct step_watch {
+    uint64_t reports, models; /* as last seen */
+    bool is_saving;
+    int64_t since_report_ms;
+    uint32_t early_saves; /* since the last report, and too late to belong to it */
+    bool is_unfinished;   /* the files have one such save, and its step is not over */
+};
+
+void step_watch_step(struct step_watch *watch,
+                     struct save_summary now,
+                     struct reports reports,
+                     int64_t elapsed_ms);
+
+/* What is known when a resumed attempt first reports its objective. */
+struct first_report {
+    int64_t step, gap_step; /* as in msg_assign */
+    bool has_step;          /* the program printed it */
+    bool was_unfinished;    /* the step of the save that it resumed from */
+    uint32_t early_saves;
+};
+
+/* Whether the step of that save will never be reported. */
+bool first_report_skips_a_step(struct first_report report);
+
 /* ---- stopping between two saves ---- */
 
 /* The files that an attempt's processes have open for writing, without logs. */

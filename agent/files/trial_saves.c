@@ -18,6 +18,7 @@
 
 #define SAVE_PREFIX   "save-"
 #define MARKER_PREFIX "running-"
+#define WENT_BACK     "went-back"
 /* The first failure may have had another cause, so a lone snapshot is tried twice. */
 #define TRIES_MIN 2
 
@@ -87,6 +88,59 @@ static void remove_between(struct trial_saves *saves, uint64_t after, uint64_t b
     }
 }
 
+static void set_mark(const char *path, bool is_set)
+{
+    IGNORE_ERR(is_set ? overlay_write(path, STR_LIT(""), NULL) != ERR_OK
+                      : unlink(path) != 0,
+               "a full disk ends the attempt anyway");
+}
+
+static char *unfinished_mark(const struct trial_saves *saves, uint64_t number)
+{
+    AUTO_FREE char *path = snapshot_path(saves, number);
+    return fsx_path_join(path, "unfinished");
+}
+
+static bool is_unfinished(const struct trial_saves *saves, uint64_t number)
+{
+    AUTO_FREE char *mark = unfinished_mark(saves, number);
+    return number > 0 && fsx_exists(mark);
+}
+
+static void mark_newest(const struct trial_saves *saves)
+{
+    AUTO_FREE char *mark = unfinished_mark(saves, newest(saves));
+    set_mark(mark, saves->step.is_unfinished);
+}
+
+static void drop_from(struct trial_saves *saves, uint64_t number)
+{
+    saves->trusted = 0;
+    remove_between(saves, number > 0 ? number - 1 : 0, UINT64_MAX);
+}
+
+/* Going back again could keep a trial in short jobs from ever finishing. */
+static void set_went_back(struct trial_saves *saves, bool went_back)
+{
+    AUTO_FREE char *path = fsx_path_join(saves->dir, WENT_BACK);
+    if (went_back != saves->went_back) {
+        set_mark(path, went_back);
+        saves->went_back = went_back;
+    }
+}
+
+/* The oldest one stays, unless only the trial's start came before it. */
+static void drop_unfinished(struct trial_saves *saves)
+{
+    for (size_t i = saves->numbers.len; i-- > 0;) {
+        uint64_t number = saves->numbers.ptr[i];
+        if (!is_unfinished(saves, number) || (i == 0 && number > 1)) {
+            return;
+        }
+        drop_from(saves, number);
+    }
+}
+
 static enum err_code
 take_snapshot(struct trial_saves *saves, struct snapshot_source source, struct err *err)
 {
@@ -98,6 +152,7 @@ take_snapshot(struct trial_saves *saves, struct snapshot_source source, struct e
     enum err_code code = snapshot_take(path, source, err);
     if (code == ERR_OK) {
         vec_push(&saves->numbers, number);
+        mark_newest(saves);
         remove_between(saves, saves->inherited, number_before(saves, number));
     }
     return code;
@@ -236,6 +291,11 @@ static enum err_code keep_or_roll_back(struct trial_saves *saves,
             ? now.has_open_model
             : end != SAVES_EXITED
                   && (now.is_writing || save_is_partial(&listed, source.manifest));
+    /* The cut save may be the step's best model, which follows its report. */
+    if (saves->was_cut && saves->failures == 0
+        && (saves->has_earlier_reports || saves->reports.count > 0)) {
+        drop_unfinished(saves);
+    }
     if (saves->was_cut || saves->failures > 0) {
         return roll_back(saves, err);
     }
@@ -272,6 +332,7 @@ static char *read_directory(struct trial_saves *saves)
         } else if (str_eq_c(name, TRIAL_FILES_MARK) && lstat(path, &status) == 0) {
             saves->failures = (size_t)status.st_size;
         }
+        saves->went_back |= str_eq_c(name, WENT_BACK);
     }
     if (saves->numbers.len > 0) {
         qsort(saves->numbers.ptr, saves->numbers.len, sizeof(uint64_t), compare_i64);
@@ -288,6 +349,11 @@ take_over(struct trial_saves *saves, const char *marker, struct err *err)
     if (marker != NULL) {
         list_abandoned_copy(saves, marker, &manifest);
     }
+    AUTO_FREE char *last = snapshot_path(saves, newest(saves));
+    CLEANUP(trial_manifest_fini) struct trial_manifest listed = snapshot_list(last);
+    saves->step.is_unfinished =
+        is_unfinished(saves, newest(saves))
+        || save_summary_of(&manifest).models != save_summary_of(&listed).models;
     enum err_code code = keep_or_roll_back(
         saves, (struct snapshot_source){ &manifest, .may_copy = true }, SAVES_KILLED,
         err);
@@ -321,6 +387,10 @@ trial_saves_recover(struct trial_saves *saves, const char *pattern, struct err *
     CLEANUP(trial_manifest_fini) struct trial_manifest listed = snapshot_list(path);
     const struct trial_file *latest = latest_checkpoint(&listed, pattern);
     saves->has_checkpoint = latest != NULL || save_summary_of(&listed).digest != 0;
+    saves->was_unfinished = is_unfinished(saves, saves->trusted);
+    saves->can_go_back = saves->failures == 0 && !saves->went_back
+                         && (saves->numbers.len > 1
+                             || (saves->was_unfinished && !saves->has_earlier_reports));
     if (latest != NULL) {
         saves->latest = mem_strdup(latest->name);
         saves->latest_place = latest->place;
@@ -342,6 +412,7 @@ static enum err_code restore_files(struct trial_saves *saves, struct err *err)
     saves->watch.seen = save_summary_of(&manifest);
     saves->watch.saved = saves->watch.seen.digest;
     saves->first_models = saves->watch.seen.models;
+    saves->step.models = saves->first_models;
     return ERR_OK;
 }
 
@@ -352,6 +423,7 @@ trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err)
     AUTO_FREE char *begun = fsx_path_join(saves->dir, "starting");
     saves->trusted = resumes ? saves->trusted : 0;
     saves->was_cut = false;
+    saves->step.is_unfinished = resumes && saves->was_unfinished;
     if (fsx_mkdirs(saves->artifacts_dir, 0777, err) != ERR_OK
         || set_failures(saves, saves->failures, err) != ERR_OK
         || overlay_write(begun, str_from(text_or(work_copy_original(saves->copy), "")),
@@ -372,6 +444,7 @@ trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err)
 static void note_training(struct trial_saves *saves, struct save_summary now)
 {
     saves->has_trained |= now.models != saves->first_models && !now.is_writing;
+    set_went_back(saves, saves->went_back && saves->reports.count == 0);
     if (saves->has_trained) {
         remove_between(saves, 0, number_before(saves, saves->trusted));
         remove_between(saves, saves->trusted, saves->inherited + 1);
@@ -382,8 +455,9 @@ static void note_training(struct trial_saves *saves, struct save_summary now)
 
 void trial_saves_confirm(struct trial_saves *saves)
 {
-    if (newest(saves) > saves->inherited && saves->trusted != newest(saves)
-        && trial_saves_are_own(saves)) {
+    if (saves->reports.count > saves->reports_at_snapshot
+        && newest(saves) > saves->inherited && saves->trusted != newest(saves)
+        && !is_unfinished(saves, newest(saves)) && trial_saves_are_own(saves)) {
         AUTO_FREE char *path = snapshot_path(saves, newest(saves));
         snapshot_sync(path);
         saves->trusted = newest(saves);
@@ -391,26 +465,34 @@ void trial_saves_confirm(struct trial_saves *saves)
     }
 }
 
-bool trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms)
+void trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms)
 {
     if (!trial_saves_are_own(saves)) {
-        return false;
+        return;
     }
     CLEANUP(trial_manifest_fini) struct trial_manifest manifest = list_files(saves);
     struct save_summary now = save_summary_of(&manifest);
     enum save_action action = save_watch_step(&saves->watch, now, elapsed_ms);
     struct err err = { 0 };
+    bool was_unfinished = saves->step.is_unfinished;
+    step_watch_step(&saves->step, now, saves->reports, elapsed_ms);
     note_training(saves, now);
     if (action == SAVE_IGNORE_OPEN) {
         unmark_open_files(&manifest);
     }
-    bool is_taken =
-        action == SAVE_SNAPSHOT && saves->failures == 0
+    if (action == SAVE_SNAPSHOT && saves->failures == 0
         && take_snapshot(
                saves, (struct snapshot_source){ &manifest, .is_running = true }, &err)
-               == ERR_OK;
-    saves->watch.saved = is_taken ? now.digest : saves->watch.saved;
-    return is_taken;
+               == ERR_OK) {
+        /* The report before it confirms a snapshot that finishes a step. */
+        bool ends_step =
+            was_unfinished && saves->reports.count > 0 && saves->step.early_saves == 0;
+        saves->watch.saved = now.digest;
+        saves->reports_at_snapshot = saves->reports.count - (ends_step ? 1 : 0);
+    } else if (was_unfinished && !saves->step.is_unfinished
+               && now.digest == saves->watch.saved) {
+        mark_newest(saves);
+    }
 }
 
 static enum err_code
@@ -420,13 +502,13 @@ settle_files(struct trial_saves *saves, enum saves_end end, struct err *err)
     saves->watch.seen = save_summary_of(&manifest);
     saves->has_trained |= end == SAVES_EXITED;
     note_training(saves, saves->watch.seen);
-    if (end == SAVES_DISCARDED) {
-        saves->trusted = 0;
-        remove_between(saves, 0, UINT64_MAX);
+    if (end == SAVES_DISCARDED || end == SAVES_AHEAD) {
+        drop_from(saves, end == SAVES_AHEAD ? saves->trusted : 0);
+        drop_unfinished(saves);
+        set_went_back(saves, end == SAVES_AHEAD);
         return roll_back(saves, err);
     }
-    if (end == SAVES_AHEAD
-        || (end == SAVES_FAILED && !saves->has_trained && saves->inherited > 0)) {
+    if (end == SAVES_FAILED && !saves->has_trained && saves->inherited > 0) {
         /* If it fails from scratch too, the files were not the cause. */
         remove_between(saves, saves->inherited, UINT64_MAX);
         return set_failures(saves, saves->trusted > 0 ? saves->failures + 1 : 0, err)
@@ -434,6 +516,9 @@ settle_files(struct trial_saves *saves, enum saves_end end, struct err *err)
                    ? roll_back(saves, err)
                    : err->code;
     }
+    step_watch_step(&saves->step, saves->watch.seen, saves->reports, 0);
+    saves->step.is_unfinished &=
+        saves->step.early_saves > 0 || saves->reports.count == 0;
     return keep_or_roll_back(saves, (struct snapshot_source){ .manifest = &manifest },
                              end, err);
 }

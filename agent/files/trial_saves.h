@@ -5,7 +5,9 @@
  *   project/, artifacts/   the running attempt's working copy and $WINNOW_ARTIFACTS
  *   running-ATTEMPT        says that those are newer than any snapshot
  *   save-N/                snapshots (snapshot.h), the newest with the highest number
- *   failures               one byte for each attempt in a row that could not start
+ *   save-N/unfinished      says that the rest of its step had not been seen
+ * (step_watch) went-back              a snapshot was dropped, and nothing was reported
+ * since failures               one byte for each attempt in a row that could not start
  *
  * A snapshot is removed only once the program has trained on from a later one, or from
  * scratch. Between attempts, the checkpoint directory matches the one to resume from.
@@ -24,6 +26,13 @@ struct trial_saves {
     uint64_t trusted;       /* to resume from, or to fall back on; 0: none */
     size_t failures;
     struct save_watch watch;
+    struct step_watch step;
+    struct reports reports;       /* of the attempt; the caller keeps them current */
+    uint64_t reports_at_snapshot; /* a later one confirms the newest snapshot */
+    bool has_earlier_reports;     /* of earlier attempts; the caller sets it */
+    bool was_unfinished;          /* the step of the snapshot to resume from */
+    bool went_back;
+    bool can_go_back;      /* from that snapshot, with SAVES_AHEAD */
     uint64_t first_models; /* as in save_summary, when the attempt began */
     bool has_trained;    /* the attempt has reported its objective, or saved a model */
     bool was_cut;        /* the last attempt ended in the middle of a save */
@@ -50,9 +59,9 @@ trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err) MUST
 /* False once a later attempt has taken the directory. */
 bool trial_saves_are_own(const struct trial_saves *saves);
 
-/* While the program runs. Returns whether it took a snapshot. */
-bool trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms);
-/* The program has reported its objective since, so that was not within a save. */
+/* While the program runs: takes a snapshot if one is due. */
+void trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms);
+/* Trusts the newest snapshot if a report has shown that it was not within a save. */
 void trial_saves_confirm(struct trial_saves *saves);
 
 enum saves_end {
@@ -60,7 +69,7 @@ enum saves_end {
     SAVES_PAUSED, /* stopped between two saves, so other open files are logs */
     SAVES_KILLED,
     SAVES_FAILED, /* perhaps because of the files that it was given */
-    SAVES_AHEAD,  /* the snapshot is ahead of the reports, so the one before is tried */
+    SAVES_AHEAD,  /* the snapshot is ahead of the reports, so it is dropped */
     SAVES_DISCARDED
 };
 

@@ -28,12 +28,13 @@ def save(path):
         json.dump(state, file)
 def await_snapshot():
     pattern = os.environ["WINNOW_CHECKPOINT_DIR"] + ".files/save-*[0-9]/**/last.pt"
-    while not os.path.exists(TOP + "/held"):
+    while is_slow or not os.path.exists(TOP + "/held"):
         with contextlib.suppress(FileNotFoundError):
             if any(os.path.samefile(f, last) for f in glob.glob(pattern, recursive=True)):
                 return
         time.sleep(0.05)
 out, source, saves_often, saves_first = "out", "out/last.pt", True, False
+is_slow, report = False, "epoch={} loss={}"
 %s
 last = out + "/last.pt"
 state = {"epoch": 0, "best": 99, "directory": os.getcwd()}
@@ -49,6 +50,8 @@ for epoch in range(state["epoch"] + 1, 7):
     if epoch == 4 and ".pt" in HOLD:
         await_snapshot()
     hold(f"epoch {epoch}")
+    if is_slow and epoch == 2 and not os.path.exists(TOP + "/held"):
+        time.sleep(5)  # so that the save does not belong to the last report
     loss = CURVE[epoch - 1]
     for path in TOP + "/trained", "appended":
         print(epoch, file=open(path, "a"))
@@ -57,7 +60,7 @@ for epoch in range(state["epoch"] + 1, 7):
         save(last)
         await_snapshot()
         hold(f"evaluation {epoch}")
-    print(f"epoch={epoch} loss={loss}", flush=True)
+    print(report.format(epoch, loss), flush=True)
     if loss < state["best"]:
         state["best"] = loss
         save("best.pt")
@@ -68,6 +71,7 @@ for epoch in range(state["epoch"] + 1, 7):
 assert state["directory"] == os.getcwd() and not os.path.exists("given")
 assert os.path.isdir(out + "/empty") and open("appended").read().split() == list("123456")
 """
+SLOW = "saves_often, saves_first, is_slow = False, True, True"
 # The program's set-up, and keys of `run`.
 PROGRAMS = {
     "by itself": ("", {}),
@@ -80,6 +84,8 @@ PROGRAMS = {
     "on a signal": ("saves_often = False; signal.signal(signal.SIGUSR1, lambda *_: save(last))",
                     {"save_signal": "SIGUSR1"}),
     "before evaluating": ("saves_often, saves_first = False, True", {}),
+    "slowly before evaluating": (SLOW, {}),
+    "without steps": (SLOW + "; report = 'loss={1}'", {}),
     "with an open log": ("log = open('results.txt', 'w')", {}),
     "never": ("source = None", {}),
     "refuses": ("os.mkdir(out)", {}),
@@ -104,8 +110,9 @@ def curve(lab):
 def start(lab, *options, unreported=0):
     run = lab.start(*RUN, *options)
     wait_for("the program", lambda: os.path.exists(lab.path("held")))
-    wait_for("its reports", lambda: lab.json("show", "s/0").get("metrics", {}).get("loss")
-             and len(curve(lab)) == len(lab.lines("trained")) - unreported)
+    reports = len(lab.lines("trained")) - unreported
+    wait_for("its reports", lambda: reports == 0 or (
+        lab.json("show", "s/0").get("metrics", {}).get("loss") and len(curve(lab)) == reports))
     return run
 
 
@@ -202,6 +209,9 @@ main(interruption("by itself", "epoch 4", "stop", "123456"),
      interruption("on a signal", "epoch 4", "stop", "123456"),
      interruption("before evaluating", "evaluation 4", "stop", "123456?456"),
      interruption("before evaluating", "evaluation 6", "crash", "1234566"),
+     interruption("slowly before evaluating", "evaluation 1", "stop", "123?123456"),
+     interruption("slowly before evaluating", "best.pt 2", "crash", "1223456"),
+     interruption("without steps", "evaluation 2", "stop", "1234?23456"),
      interruption("with an open log", "epoch 4", "stop", "123456"),
      failure_between_two_files,
      interruption("never", "epoch 4", "stop", "12312.*123456",

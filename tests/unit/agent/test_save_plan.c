@@ -98,6 +98,50 @@ static void test_busy_log_is_no_save(void **state)
     assert_int_equal(now.digest, 20);
 }
 
+/* One character for each check: a save, a report, both, or nothing. */
+static const struct {
+    const char *checks;
+    bool is_unfinished;
+} step_rows[] = {
+    { "....S..", true },          { "....S..R", true }, /* its best model may follow */
+    { "....S..RSSSSSS", true },   { "....S..RSSSSSS.", false },
+    { "....S..R....", false },    { "....S..R......S", true },
+    { "....B", false },           { "....RS", false },
+    { "....B......R.S.", false }, { "....S...S", false },
+    { "....R......SSSS.", true },
+};
+
+static void test_step_is_finished_by_its_report(void **state)
+{
+    UNUSED(state);
+    for (size_t i = 0; i < ARRAY_LEN(step_rows); i++) {
+        struct step_watch watch = { .reports = 0 };
+        struct save_summary now = { .digest = 0 };
+        struct reports reports = { .step_ms = 4000 };
+        for (const char *check = step_rows[i].checks; *check != '\0'; check++) {
+            now.models += *check == 'S' || *check == 'B';
+            reports.count += *check == 'R' || *check == 'B';
+            step_watch_step(&watch, now, reports, 500);
+        }
+        if (watch.is_unfinished != step_rows[i].is_unfinished) {
+            fail_msg("after %s", step_rows[i].checks);
+        }
+    }
+}
+
+static void test_skipped_step(void **state)
+{
+    UNUSED(state);
+    struct first_report report = { .step = 5, .gap_step = 5, .has_step = true };
+    assert_true(first_report_skips_a_step(report));
+    report = (struct first_report){ 4, 5, true, true, .early_saves = 1 };
+    assert_false(first_report_skips_a_step(report));
+    report.has_step = false;
+    assert_true(first_report_skips_a_step(report));
+    report.early_saves = 0; /* it evaluates after it has resumed */
+    assert_false(first_report_skips_a_step(report));
+}
+
 static void test_stop_waits_for_saves_only(void **state)
 {
     UNUSED(state);
@@ -116,6 +160,8 @@ int main(void)
         TEST(test_busy_log_is_no_save),
         TEST(test_snapshot_waits_for_a_pause),
         TEST(test_constant_writing_gets_snapshots),
+        TEST(test_step_is_finished_by_its_report),
+        TEST(test_skipped_step),
         TEST(test_stop_waits_for_saves_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
