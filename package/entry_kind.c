@@ -19,7 +19,8 @@ static bool has(const char *dir, const char *name)
 
 bool entry_is_environment(const char *dir)
 {
-    return has(dir, "pyvenv.cfg") || has(dir, "conda-meta");
+    return has(dir, "pyvenv.cfg") || has(dir, "conda-meta")
+           || strcmp(text_base_name(dir), ".pixi") == 0;
 }
 
 /* It holds unpacked snapshots, so each snapshot with it would be twice the last. */

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/glob.h"
 #include "base/sys/fsx.h"
 #include "base/sys/git_top.h"
 #include "base/sys/walk.h"
@@ -66,6 +67,23 @@ bool ignored_data_git_ignores(const struct ignored_data *data,
         }
     }
     return verdict == IGNORE_EXCLUDED;
+}
+
+bool file_is_private(const char *root, const char *path)
+{
+    if (!glob_match_any(
+            ".env .env.* *.env .envrc .netrc .npmrc .pypirc *.pem *.key id_rsa "
+            "id_ed25519 *secret* *credentials* kaggle.json",
+            text_base_name(path))) {
+        return false;
+    }
+    CLEANUP(ignored_data_fini) struct ignored_data data = { .root = root };
+    ignored_data_read_rules(&data, "");
+    for (const char *end = strchr(path, '/'); end != NULL; end = strchr(end + 1, '/')) {
+        AUTO_FREE char *dir = mem_strndup(path, (size_t)(end - path));
+        ignored_data_read_rules(&data, dir);
+    }
+    return ignored_data_git_ignores(&data, path, false);
 }
 
 /* ---- weights ---- */

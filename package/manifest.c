@@ -128,6 +128,8 @@ list_entries(struct archive *archive, struct manifest *manifest, struct err *err
         }
         if (strcmp(path, LEFT_OUT_FILE) == 0 && manifest->left_out.directory == NULL) {
             manifest->left_out = read_left_out(archive);
+        }
+        if (text_has_head(path, PACKAGE_OWN_DIR, '/')) {
             continue;
         }
         size_t len = strlen(path);

@@ -125,22 +125,72 @@ static enum err_code look_again(struct packer *p)
     return ERR_OK;
 }
 
-static enum err_code put_left_out(struct packer *p)
+static enum err_code
+put_text(struct packer *p, const char *path, const struct strbuf *text)
 {
-    AUTO_STRBUF struct strbuf list = STRBUF_INIT(SIZE_MAX);
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(SIZE_MAX);
-    left_out_print(&p->scan.left_out, &list);
-    const struct scan_entry entry = { .path = unconst(LEFT_OUT_FILE),
+    const struct scan_entry entry = { .path = unconst(path),
                                       .kind = PACKAGE_FILE,
-                                      .size = list.len };
+                                      .size = text->len };
     tar_add_header(&bytes, &entry);
-    strbuf_add(&bytes, list.ptr, list.len);
+    strbuf_add_str(&bytes, strbuf_str(text));
     memset(p->chunk, 0, TAR_BLOCK);
-    strbuf_add(&bytes, p->chunk, tar_padding(list.len));
+    strbuf_add(&bytes, p->chunk, tar_padding(text->len));
     return put(p, bytes.ptr, bytes.len);
 }
 
-static enum err_code put_all(struct packer *p)
+static enum err_code put_repository(struct packer *p, const char *dir)
+{
+    struct scan scan;
+    enum err_code code = scan_folder(dir, NULL, &scan, p->err);
+    if (code != ERR_OK) {
+        return code;
+    }
+    for (size_t i = 0; code == ERR_OK && i < scan.entries.len; i++) {
+        const struct scan_entry *entry = &scan.entries.ptr[i];
+        AUTO_FREE char *from = fsx_path_join(dir, entry->path);
+        AUTO_FREE char *to = mem_printf(PACKAGE_OWN_DIR "/.git/%s", entry->path);
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX);
+        if (entry->kind == PACKAGE_FILE) {
+            code = fsx_read_file(from, &text, p->err);
+            code = code == ERR_OK ? put_text(p, to, &text) : code;
+        }
+    }
+    scan_fini(&scan);
+    return code;
+}
+
+/* What is in PACKAGE_OWN_DIR. */
+static enum err_code put_own(struct packer *p, const struct package_filter *filter)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX);
+    if (p->scan.left_out.entries.len > 0 || p->scan.left_out.is_frozen) {
+        left_out_print(&p->scan.left_out, &text);
+        return put_text(p, LEFT_OUT_FILE, &text);
+    }
+    if (filter == NULL || !filter->is_sent) {
+        return ERR_OK;
+    }
+    file_status_print(&p->scan, &text);
+    enum err_code code = put_text(p, FILE_STATUS_FILE, &text);
+    return code == ERR_OK && filter->repository != NULL
+               ? put_repository(p, filter->repository)
+               : code;
+}
+
+static void
+count_private(const struct scan *scan, const char *folder, struct package_info *info)
+{
+    for (size_t i = 0; i < scan->entries.len; i++) {
+        const struct scan_entry *entry = &scan->entries.ptr[i];
+        if (entry->kind == PACKAGE_FILE && file_is_private(folder, entry->path)
+            && info->private_files++ == 0) {
+            info->first_private = show_path(entry->path);
+        }
+    }
+}
+
+static enum err_code put_all(struct packer *p, const struct package_filter *filter)
 {
     for (size_t i = 0; i < p->scan.entries.len; i++) {
         enum err_code code = put_entry(p, &p->scan.entries.ptr[i]);
@@ -149,10 +199,7 @@ static enum err_code put_all(struct packer *p)
         }
     }
     enum err_code code = look_again(p);
-    if (code == ERR_OK
-        && (p->scan.left_out.entries.len > 0 || p->scan.left_out.is_frozen)) {
-        code = put_left_out(p);
-    }
+    code = code == ERR_OK ? put_own(p, filter) : code;
     if (code != ERR_OK) {
         return code;
     }
@@ -175,13 +222,14 @@ static enum err_code write_once(const char *folder,
     p.sum = blob_sum_create();
     p.chunk = mem_alloc(CHUNK_BYTES);
     p.out = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-    code =
-        p.out < 0 ? err_set_errno(err, errno, "cannot create '%s'", path) : put_all(&p);
+    code = p.out < 0 ? err_set_errno(err, errno, "cannot create '%s'", path)
+                     : put_all(&p, limits != NULL ? limits->filter : NULL);
     if (code == ERR_OK) {
         *info = (struct package_info){ .bytes = p.bytes,
                                        .content_bytes = p.scan.content_bytes,
                                        .files = p.scan.entries.len };
         blob_sum_end(p.sum, &info->hash);
+        count_private(&p.scan, folder, info);
     }
     fsx_fd_cleanup(&p.out);
     mem_free(p.chunk);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pack.h – a project's folder as one file: a tar whose bytes depend only on the names,
  * contents, executable bits and link targets in the folder, not on times, owners or the
- * order in which the file system lists them. The same project gives the same hash on
- * every machine. Blocking; any thread. */
+ * order in which the file system lists them, apart from what a filter adds in
+ * `.winnow`. Blocking; any thread. */
 #ifndef PACKAGE_PACK_H
 #define PACKAGE_PACK_H
 
@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/map.h"
 #include "package/blob.h"
+#include "package/show.h"
 
 struct left_out;
 
@@ -41,6 +42,10 @@ struct package_filter {
     /* To compare the directory with a package: what that left out. Other links that
      * leave the directory are then listed. NULL: it is not compared. */
     const struct left_out *compared;
+    bool
+        versions_private; /* private files are packaged although they could be shared */
+    bool is_sent;         /* it gets the times and modes of its files */
+    const char *repository; /* a `.git` that it gets; NULL: none */
 };
 
 /* What a package may hold, packed or unpacked. 0: the maximum of base/limits.h. */
@@ -55,6 +60,8 @@ struct package_info {
     uint64_t bytes;         /* of the tar */
     uint64_t content_bytes; /* of the files in it */
     uint64_t files;         /* files, folders and links */
+    uint64_t private_files; /* see file_is_private */
+    struct shown first_private;
 };
 
 /* Packs the folder into the blobs under blob_dir (made if absent). Left out: `.git`,

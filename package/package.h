@@ -14,7 +14,7 @@
 
 /* ---- entry_kind.c: recognises a project's entries that are not code. Blocking. */
 
-/* A virtual environment or a conda environment. */
+/* A virtual environment, a conda environment, or pixi's directory of them. */
 bool entry_is_environment(const char *dir);
 /* A home or an agent's work directory, under any name. */
 bool entry_is_home(const char *dir);
@@ -110,6 +110,19 @@ void ignored_data_weigh(struct ignored_data *data, size_t from);
 enum entry_size entry_size_of(const char *root, const char *path, uint64_t *copied);
 void ignored_data_fini(struct ignored_data *data);
 
+/* Whether git ignores the file, and its name suggests that it holds keys. */
+bool file_is_private(const char *root, const char *path);
+
+/* ---- file_status.c: what a package for another machine has besides the files. Its
+ * other entries stay independent of times, and older agents ignore these. */
+
+#define PACKAGE_OWN_DIR ".winnow" /* may have a `.git` with the commit */
+/* For each file "MODE SECONDS NANOSECONDS PATH" in decimal, and a NUL. */
+#define FILE_STATUS_FILE PACKAGE_OWN_DIR "/status"
+
+/* Gives the files of an unpacked package their times and modes, still read-only. */
+void file_status_apply(const char *package_dir);
+
 /* ---- left_out.c: the entries of the user's own directory that a package omits, and
  * that agents on the same file system add to each working copy.
  *
@@ -117,7 +130,7 @@ void ignored_data_fini(struct ignored_data *data);
  * that end in NUL: the directory, then for each entry its kind followed by its path,
  * and its target. Blocking; any thread. */
 
-#define LEFT_OUT_FILE      ".winnow/left-out"
+#define LEFT_OUT_FILE      PACKAGE_OWN_DIR "/left-out"
 #define LEFT_OUT_BYTES_MAX ((size_t)64 * 1024 * 1024)
 
 /* The values are stored. */

@@ -97,6 +97,26 @@ static enum err_code check_patterns_match(const struct scanner *s)
 
 /* ---- one entry ---- */
 
+/* For a link that reaches a file of the project by an absolute path, as DVC's do.
+ * Owned; NULL: it ends elsewhere. */
+static char *relative_target(const struct scanner *s, const char *path)
+{
+    AUTO_FREE char *full = fsx_path_join(s->ignored.root, path);
+    AUTO_FREE char *root = NULL;
+    AUTO_FREE char *real = NULL;
+    AUTO_STRBUF struct strbuf target = STRBUF_INIT(PATH_BYTES_MAX);
+    if (fsx_real_path(s->ignored.root, &root, NULL) != ERR_OK
+        || fsx_real_path(full, &real, NULL) != ERR_OK
+        || !text_has_head(real, root, '/')) {
+        return NULL;
+    }
+    for (const char *at = strchr(path, '/'); at != NULL; at = strchr(at + 1, '/')) {
+        strbuf_adds(&target, "../");
+    }
+    strbuf_adds(&target, real + strlen(root) + 1);
+    return strbuf_take(&target);
+}
+
 static enum err_code read_target(struct scanner *s, struct scan_entry *entry)
 {
     char target[PATH_BYTES_MAX + 1];
@@ -107,9 +127,13 @@ static enum err_code read_target(struct scanner *s, struct scan_entry *entry)
                              show_path(entry->path).text);
     }
     target[n] = '\0';
-    bool may_leave = s->sharing != SHARE_NOTHING
-                     || (s->filter != NULL && s->filter->compared != NULL);
-    if (!may_leave && !link_stays(root, entry->path)) {
+    bool may_leave = s->filter != NULL && s->filter->compared != NULL;
+    bool leaves = s->sharing == SHARE_NOTHING && !link_stays(root, entry->path);
+    entry->target = leaves ? relative_target(s, entry->path) : NULL;
+    if (entry->target != NULL) {
+        return ERR_OK;
+    }
+    if (leaves && !may_leave) {
         return err_set(
             s->err, ERR_INVALID,
             "link '%s' leads to '%s', out of the project; pass it in 'inputs', set "
@@ -254,6 +278,11 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
         left_out_add(&s->scan->left_out, LEFT_OUT_LINKED, path, NULL);
         return true;
     }
+    if (S_ISREG(mode) && !s->filter->versions_private
+        && file_is_private(s->ignored.root, path) && !is_unshared(s->filter, path)) {
+        left_out_add(&s->scan->left_out, LEFT_OUT_SMALL, path, NULL);
+        return true;
+    }
     bool by_git =
         !is_ignored && s->sharing == SHARE_GIT_IGNORED && may_be_data(s, entry);
     if ((!is_ignored && !by_git) || (!S_ISDIR(mode) && !S_ISREG(mode))
@@ -263,6 +292,16 @@ static bool leave_out(struct scanner *s, struct scan_entry *entry, bool is_ignor
     struct ignored_entry ignored = { .path = mem_strdup(path), .by_git = by_git };
     vec_push(&s->ignored.entries, ignored);
     return true;
+}
+
+/* It would not work on another machine. A command may start its program all the same.
+ */
+static bool is_unused_environment(const struct scanner *s,
+                                  const struct scan_entry *entry,
+                                  const char *full)
+{
+    return s->filter != NULL && !S_ISREG(entry->stat.st_mode)
+           && !leads_to_code(s, entry->path) && entry_is_environment(full);
 }
 
 /* Lists one name of a folder, unless it is left out or gone again. Takes the path. */
@@ -282,7 +321,7 @@ static enum err_code add_entry(struct scanner *s, char *path)
     if (!filter_passes(s->filter, path, S_ISDIR(entry.stat.st_mode))
         || entry_is_database(full)
         || (s->sharing != SHARE_NOTHING && leave_out(s, &entry, is_ignored))
-        || is_ignored) {
+        || is_ignored || is_unused_environment(s, &entry, full)) {
         mem_free(entry.target);
         mem_free(path);
         return ERR_OK;

@@ -49,6 +49,9 @@ enum err_code scan_folder(const char *folder,
 /* Once, for one that was given. */
 void scan_fini(struct scan *scan);
 
+/* The content of FILE_STATUS_FILE. */
+void file_status_print(const struct scan *scan, struct strbuf *out);
+
 /* The order of a package: by bytes, but what a folder holds follows it directly. */
 int scan_path_cmp(const char *a, const char *b);
 

@@ -53,6 +53,7 @@ static enum err_code install(const struct preparation *prep,
         code = package_unpack(blob, tree, NULL, err);
     }
     if (code == ERR_OK) {
+        file_status_apply(tree);
         code = package_seal(tree, &seal, bytes_out, err);
     }
     if (code == ERR_OK) {

@@ -29,7 +29,11 @@ static enum err_code pack_first(const struct spec_file *file,
         return ERR_OK;
     }
     AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
-    return project_pack(file, spec, blobs, NULL, sent, err);
+    enum err_code code = project_pack(file, spec, blobs, NULL, sent, err);
+    if (sent->problem != NULL) {
+        output_say("%s", sent->problem);
+    }
+    return code;
 }
 
 static enum err_code

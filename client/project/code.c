@@ -168,16 +168,12 @@ static void add_with_parents(struct map_str *paths, const char *path)
     }
 }
 
-/* The program and the code of its version, which are frozen even if git ignores them.
- */
+/* The code of the sweep's version, which is frozen even if git ignores it. */
 static void
 add_used_code(struct map_str *used, const char *root, const struct sweep_spec *spec)
 {
     CLEANUP(code_use_fini) struct code_use use = { .computes_names = false };
-    AUTO_FREE char *program =
-        project_path_from_top(spec->project.workdir, command_word(spec->command, 0));
     code_paths paths = code_files_find(root);
-    add_with_parents(used, program);
     code_use_add_sweep(&use, spec->text, &paths);
     code_use_follow(&use, root, &paths);
     for (size_t i = 0; i < paths.len; i++) {
@@ -202,10 +198,20 @@ struct package_filter code_filter(const struct spec_file *file,
     struct env_texts unshared = list_unshared(spec);
     struct map_str code = { 0 };
     add_with_parents(&code, text_or(spec->project.workdir, ""));
+    enum package_sharing sharing = sharing_of(file, spec);
+    if (spec->command != NULL && (spec->project.freeze || sharing == SHARE_NOTHING)) {
+        AUTO_FREE char *program = project_path_from_top(spec->project.workdir,
+                                                        command_word(spec->command, 0));
+        add_with_parents(&code, program);
+    }
     if (spec->project.freeze && spec->command != NULL) {
         add_used_code(&code, file->project.root, spec);
     }
-    return (struct package_filter){ .sharing = sharing_of(file, spec),
+    return (struct package_filter){ .sharing = sharing,
+                                    .versions_private = file->left_out_len > 0,
+                                    .is_sent = sharing == SHARE_NOTHING
+                                               && !file->is_model
+                                               && file->project.scratch == NULL,
                                     .is_frozen = spec->project.freeze,
                                     .code = code,
                                     .workdir = spec->project.workdir,

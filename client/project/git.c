@@ -15,7 +15,8 @@
 #include "client/project/git_internal.h"
 
 /* Timeout of a git command; a slower one's result is omitted. */
-#define LOOK_MS 2000
+#define LOOK_MS   2000
+#define EXPORT_MS 30000
 /* Words of one command. */
 #define WORDS_MAX 24
 
@@ -118,6 +119,35 @@ static char *find_problem(const char *folder)
     return mem_printf("cannot record the git commit of '%s', which belongs to user %s; "
                       "to allow it, run: git config --global --add safe.directory '%s'",
                       top, name, top);
+}
+
+/* git does not read a file that is assumed unchanged, so `status` and `diff` work. */
+static const char export_script[] =
+    "set -e; cd \"$0\"; cd \"$(git rev-parse --show-toplevel)\"; to=$1/.git\n"
+    "commit=$(git rev-parse --verify HEAD)\n"
+    "git init -q --template= --object-format=\"$(git rev-parse --show-object-format)\" "
+    "\"$1\"\n"
+    "changed() { git diff --no-renames --diff-filter=MDT \"$@\" HEAD; }\n"
+    "{ git rev-list --objects --filter=blob:none --no-walk HEAD\n"
+    "  changed --raw --no-abbrev | sed -n 's/^:1[02].... ...... \\([^ ]*\\).*/\\1/p'\n"
+    "} | git pack-objects -q --stdout | git -C \"$1\" index-pack --stdin\n"
+    "echo \"$commit\" >\"$to/shallow\"\n"
+    "ref=$(git symbolic-ref -q HEAD) && git -C \"$1\" symbolic-ref HEAD \"$ref\"\n"
+    "there() { git -C \"$to/..\" -c core.splitIndex=false -c "
+    "core.logAllRefUpdates=false \"$@\"; }\n"
+    "there update-ref --no-deref \"${ref:-HEAD}\" \"$commit\"\n"
+    "there read-tree HEAD\n"
+    "there ls-files -z | there update-index -z --assume-unchanged --stdin\n"
+    "changed -z --name-only | there update-index -z --no-assume-unchanged --stdin\n";
+
+bool git_export_commit(const char *folder, const char *into)
+{
+    static const char *const environment[] = { GIT_NO_REPOSITORY,
+                                               "GIT_OPTIONAL_LOCKS=0",
+                                               "GIT_DEFAULT_REF_FORMAT=files", NULL };
+    const char *const argv[] = { "/bin/sh", "-c", export_script, folder, into, NULL };
+    const struct command command = { argv, environment, .timeout_ms = EXPORT_MS };
+    return command_run(&command, NULL, NULL) == ERR_OK;
 }
 
 void git_look(const char *folder, struct git_state *out)

@@ -24,6 +24,10 @@ void git_state_fini(struct git_state *state);
 /* What is known of the folder; nothing of one that is in no repository. */
 void git_look(const char *folder, struct git_state *out);
 
+/* Makes `into`/.git, a repository with the directory's commit but without its history
+ * and the contents of unchanged files. False if there is none, or git fails. */
+bool git_export_commit(const char *folder, const char *into);
+
 /* Puts the revision's files (rev NULL: what the repository names), with submodules,
  * into the new folder `into`. state_out gets the commit, the branch if rev names one,
  * the URL as remote. A local repository is named by a path that starts from

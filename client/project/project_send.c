@@ -9,6 +9,7 @@
 
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 #include "client/connection/connection.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
@@ -93,8 +94,18 @@ static enum err_code pack_folder(const struct spec_file *file,
     AUTO_CODE_FILTER struct package_filter filter = code_filter(file, spec);
     struct package_limits filtered = package_limits_filled(limits);
     filtered.filter = &filter;
+    AUTO_FREE char *top = filter.is_sent ? git_find_top(file->project.root) : NULL;
+    AUTO_FREE char *scratch = NULL;
+    AUTO_FREE char *repository =
+        top != NULL && project_make_scratch(&scratch, NULL) == ERR_OK
+                && git_export_commit(top, scratch)
+            ? fsx_path_join(scratch, ".git")
+            : NULL;
+    filter.repository = repository;
     enum err_code code =
         package_pack(file->project.root, &filtered, blob_dir, &out->info, err);
+    IGNORE_ERR(scratch != NULL && fsx_remove_tree(scratch, NULL),
+               "it is only left over");
     if (code == ERR_OK && file->code_hash != NULL) {
         AUTO_FREE char *tar = blob_path(blob_dir, &out->info.hash);
         code = code_check_package(tar, file->code_hash, err);
@@ -105,6 +116,16 @@ static enum err_code pack_folder(const struct spec_file *file,
         err_wrap(err, "project '%s'", file->project.root);
     }
     return code;
+}
+
+static char *private_files_warning(const struct package_info *info)
+{
+    AUTO_FREE char *others =
+        mem_printf(" and %llu more", (unsigned long long)info->private_files - 1);
+    return mem_printf(
+        "the stored project has '%s'%s, which git ignores and which may hold keys; "
+        "if trials do not need that, name it in " IGNORE_FILE,
+        info->first_private.text, info->private_files > 1 ? others : "");
 }
 
 /* What git knows, and the tags. */
@@ -121,7 +142,8 @@ static enum err_code describe(const struct spec_file *file,
     enum err_code code = keep_diff(&looked, blob_dir, out, err);
     add_tags(out, &file->project, spec,
              looked.commit != NULL ? &looked : &file->project.git);
-    out->problem = mem_take(&looked.problem);
+    out->problem = out->info.private_files > 0 ? private_files_warning(&out->info)
+                                               : mem_take(&looked.problem);
     git_state_fini(&looked);
     return code;
 }

@@ -21,7 +21,7 @@ struct sent_project {
     struct package_info info;
     struct rec_note tags[SENT_TAGS_MAX]; /* names are static, values owned */
     struct blob_hash diff;               /* "" unless the working copy differs */
-    char *problem;                       /* why no commit is known; NULL: none */
+    char *problem;                       /* for a warning; NULL: none */
 };
 void sent_project_fini(struct sent_project *sent);
 #define AUTO_SENT_PROJECT CLEANUP(sent_project_fini)

@@ -25,6 +25,8 @@ struct spec_file {
     struct project_source project; /* folder NULL: not on this machine */
     bool is_local; /* the coordinator, and any pool of the command line, see `directory`
                     */
+    bool is_model; /* the project is a model's directory, whose package must not depend
+                      on times */
     bool config_changed; /* the text had another hash for its base config file */
     /* Borrowed, and set only for a step of a workflow: */
     const char *const *left_out; /* paths that are not code, written like an input's */

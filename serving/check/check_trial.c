@@ -280,6 +280,7 @@ enum err_code check_trial_begin(const struct where *where,
                != ERR_OK) {
         return err->code;
     }
+    file.is_model = true;
     enum err_code code =
         config->step != NULL
             ? submit_step(where, config->step, out, &file, &response, err)

@@ -317,8 +317,11 @@ enum err_code workers_begin(struct workers *workers, struct err *err)
     write_file(workers, env, experiment.name, &text);
     if (spec_file_from_text(strbuf_cstr(&text), "workers of the model",
                             config->folder->path, &file, err)
-            != ERR_OK
-        || workers_submit(config->where, &file, &response, err) != ERR_OK
+        != ERR_OK) {
+        return err->code;
+    }
+    file.is_model = true;
+    if (workers_submit(config->where, &file, &response, err) != ERR_OK
         || json_get_str(response, "id", "", &id, err) != ERR_OK) {
         return err->code;
     }
