@@ -15,6 +15,11 @@
 #define TAG_CODE_VERSION "winnow.code.version"
 /* Of a trial that continued with edited code: the digest that it began with. */
 #define TAG_CODE_RESUMED_FROM "winnow.code.resumed_from"
+/* Of a trial: a digest of the libraries that its last attempt imported. They are stored
+ * like the files of a version: this prefix and a name, with a version in place of the
+ * hash. An editable library has the absolute paths and hashes of its files instead. */
+#define TAG_CODE_LIBRARIES  "winnow.code.libraries"
+#define CODE_LIBRARY_PREFIX "library:"
 /* Followed by "DIGEST.PART": a JSON object with the hashes of that version's files, by
  * path. Agents send it once per sweep, and the store keeps it apart from the tags. */
 #define TAG_CODE_FILES  "winnow.code.files."

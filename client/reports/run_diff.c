@@ -61,6 +61,20 @@ static void compare_params(const json_t *then, const json_t *now, json_t *rows)
     }
 }
 
+static void compare_libraries(const json_t *then, const json_t *now, json_t *rows)
+{
+    const char *name = NULL;
+    json_t *version = NULL;
+    json_object_foreach(json_object_get(then, "libraries"), name, version)
+    {
+        const char *other = json_str(json_object_get(now, "libraries"), name);
+        AUTO_FREE char *what = mem_printf("library %s", name);
+        if (other != NULL) {
+            put_both(rows, what, text_or(json_string_value(version), ""), other);
+        }
+    }
+}
+
 static json_t *compare_places(const json_t *then, const json_t *now)
 {
     static const struct {
@@ -80,6 +94,7 @@ static json_t *compare_places(const json_t *then, const json_t *now)
                  json_text(json_object_get(then, "tags"), tags[i].tag),
                  json_text(json_object_get(now, "tags"), tags[i].tag));
     }
+    compare_libraries(then, now, rows);
     return rows;
 }
 

@@ -11,6 +11,8 @@
  * ran. */
 json_t *
 code_versions_compare(struct db *db, const uint64_t *sweeps, size_t len) MUST_USE;
+/* Adds `libraries`, the versions by name, to a trial that has its `tags`. */
+void put_libraries(struct db *db, json_t *trial, uint64_t sweep);
 /* When the code last changed, if an earlier result has no version; else 0. */
 int64_t unversioned_change_time(struct db *db, uint64_t sweep);
 /* As program_edit_time, but without the snapshots of a frozen sweep, which may differ

@@ -3,6 +3,7 @@
  * streamed once, with one lookup of params per trial. */
 #include "analysis/findings/findings.h"
 #include "core/spec/results.h"
+#include "store/query/code_versions.h"
 #include "store/query/internal.h"
 
 #include <math.h>
@@ -440,6 +441,7 @@ json_t *trial_show(struct store_reader *reader, const struct ref *ref)
     put_logged(reader, trial, ref->run);
     put_metrics(reader, trial, ref->run);
     put_tags(reader, trial, ref->run);
+    put_libraries(&reader->db, trial, ref->parent);
     put_attempts(reader, trial, ref->run);
     put_command(reader, trial, ref->run);
     return json_incref(trial);
