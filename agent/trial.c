@@ -230,6 +230,7 @@ static void on_over(void *ctx)
                                       "attempt ran; files written there are lost\n"));
     }
     trial_metrics_end(trial);
+    trial_libraries_report(trial);
     trial_inputs_check(trial);
     trial_gpus_check_exit(trial);
     gpu_monitor_exited(trial, artifacts_end);
@@ -309,7 +310,7 @@ static void tell_environment(struct trial *trial)
     };
     static const struct taking_waiter nobody = { .taken = NULL };
     const struct environment *env = trial->prepared->env;
-    if (env == NULL) {
+    if (env == NULL || env->list == NULL) {
         return;
     }
     const struct agent_ev_note notes[] = {
@@ -479,6 +480,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                  .project_root = root,
                                  .sweep_created_ms = trial->sweep->created_ms,
                                  .original_root = work_copy_original(trial->project),
+                                 .is_sent = prepared_is_sent(trial->prepared),
                                  .tmp_dir = trial->scratch->dir,
                                  .params_path = trial->scratch->params_path,
                                  .artifacts_dir = trial_artifacts_dir(trial),

@@ -23,6 +23,8 @@
 #define SCAN_INTERVAL_MS_MIN 1000
 /* The pause after a scan, as a multiple of the time that its calls of stat took. */
 #define SCAN_PAUSE_FACTOR 50
+/* Below WINNOW_TMP, with lines "VERSION NAME"; written by import_hook.py. */
+#define LIBRARIES_LOG "winnow-libraries.log"
 
 struct code_file {
     struct file_stamp stamp;
@@ -277,44 +279,76 @@ bool trial_code_begin(struct trial *trial)
 }
 
 /* In parts, because the length of a tag is limited. */
-static void report_files(struct trial *trial, const char *digest)
+static void report_files(struct trial *trial, json_t *files, const char *digest)
 {
-    void *at = json_object_iter(trial->code.files);
+    void *at = json_object_iter(files);
     for (unsigned part = 0; at != NULL; part++) {
         AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
         AUTO_FREE char *name = mem_printf(TAG_CODE_FILES "%s.%u", digest, part);
         while (at != NULL && text.len < TAG_VALUE_CHARS_MAX / 2) {
             strbuf_addc(&text, text.len == 0 ? '{' : ',');
             json_emit_str(str_from(json_object_iter_key(at)), &text);
-            strbuf_addf(&text, ":\"%s\"",
-                        json_string_value(json_object_iter_value(at)));
-            at = json_object_iter_next(trial->code.files, at);
+            strbuf_addc(&text, ':');
+            json_emit_str(str_from(json_string_value(json_object_iter_value(at))),
+                          &text);
+            at = json_object_iter_next(files, at);
         }
         strbuf_addc(&text, '}');
         trial_set_tag(trial, name, strbuf_cstr(&text));
     }
 }
 
-void trial_code_report(struct trial *trial)
+static void
+report_version(struct trial *trial, const struct trial_code *code, const char *tag)
 {
-    const struct trial_code *code = &trial->code;
     /* Older coordinators send no time, and would show the list of files as tags. */
-    bool is_understood = trial->sweep->created_ms != 0;
-    /* After a crash, the check never comes. In a copy, outputs change no version. */
-    bool may_be_resumed =
-        trial->checkpoint_dir != NULL && !trial->resumed && trial->project != NULL;
-    if (!is_understood || (code->needs_check && !may_be_resumed)
-        || json_object_size(code->files) == 0) {
+    if (trial->sweep->created_ms == 0 || json_object_size(code->files) == 0) {
         return;
     }
     AUTO_FREE char *digest = mem_printf("%016llx", (unsigned long long)code->digest);
     digest[CODE_DIGEST_LEN] = '\0';
     AUTO_FREE char *key = mem_printf("%s %s", trial->sweep->sweep_id, digest);
-    if (!json_flag(code->watch->sent, key)) {
-        json_put_bool(code->watch->sent, key, true);
-        report_files(trial, digest);
+    if (!json_flag(trial->code.watch->sent, key)) {
+        json_put_bool(trial->code.watch->sent, key, true);
+        report_files(trial, code->files, digest);
     }
-    trial_set_tag(trial, TAG_CODE_VERSION, digest);
+    trial_set_tag(trial, tag, digest);
+}
+
+void trial_code_report(struct trial *trial)
+{
+    /* After a crash, the check never comes. In a copy, outputs change no version. */
+    bool may_be_resumed =
+        trial->checkpoint_dir != NULL && !trial->resumed && trial->project != NULL;
+    if (!trial->code.needs_check || may_be_resumed) {
+        report_version(trial, &trial->code, TAG_CODE_VERSION);
+    }
+}
+
+void trial_libraries_report(struct trial *trial)
+{
+    if (trial->scratch == NULL || trial->code.watch == NULL) {
+        return;
+    }
+    AUTO_FREE char *path = fsx_path_join(trial->scratch->dir, LIBRARIES_LOG);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_FILE_BYTES_MAX);
+    IGNORE_ERR(fsx_read_file(path, &text, NULL), "other programs write none");
+    json_t *versions = json_object();
+    struct str rest = strbuf_str(&text);
+    struct str line;
+    struct str version;
+    while (str_split_next(&rest, '\n', &line) && rest.ptr != NULL) {
+        if (str_split_next(&line, ' ', &version) && line.len > 0) {
+            AUTO_FREE char *name =
+                mem_printf(CODE_LIBRARY_PREFIX "%.*s", STR_ARG(line));
+            AUTO_FREE char *value = mem_strndup(version.ptr, version.len);
+            json_put_str(versions, show_path(name).text, show_path(value).text);
+        }
+    }
+    struct trial_code libraries = { .files = NULL };
+    set_files(&libraries, versions);
+    report_version(trial, &libraries, TAG_CODE_LIBRARIES);
+    json_decref(versions);
 }
 
 void trial_code_fini(struct trial_code *code)

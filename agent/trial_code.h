@@ -35,6 +35,8 @@ void trial_code_check(struct trial_code *code,
                       bool has_succeeded);
 /* Sets the trial's tag, unless it still needs that check. */
 void trial_code_report(struct trial *trial);
+/* After the exit: sets the tag for the libraries that import_hook.py has recorded. */
+void trial_libraries_report(struct trial *trial);
 void trial_code_fini(struct trial_code *code);
 
 #endif

@@ -8,12 +8,12 @@
 
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "agent/container.h"
 #include "agent/helper/protocol.h"
 #include "agent/helper/writes.h"
 #include "agent/internal.h"
+#include "agent/prepare/env_manager.h"
 #include "agent/prepare/environment.h"
 #include "agent/tracking.h"
 #include "base/ascii.h"
@@ -67,6 +67,7 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_ACCESS",  "WINNOW_CONFIG",
                                          "WINNOW_COPY",    "WINNOW_ORIGINAL",
                                          "WINNOW_JOIN",    SWEEP_TIME_VARIABLE,
+                                         "WINNOW_PROJECT", "WINNOW_PROJECT_SENT",
                                          OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
@@ -403,14 +404,21 @@ static char *original_path(const struct trial_words *words, const char *name)
                             words->work_dir + strlen(words->project_root), name);
 }
 
-/* `uv run` would install the copy into the user's environment, in place of the project.
- */
-static void protect_venv(const struct trial_words *words, struct env_texts *changes)
+static void add_import_hook(const struct trial_env *env,
+                            const struct trial_words *words,
+                            struct env_texts *changes)
 {
-    AUTO_FREE char *near = original_path(words, ".venv");
-    AUTO_FREE char *top = fsx_path_join(words->original_root, ".venv");
-    if (access(near, F_OK) == 0 || access(top, F_OK) == 0) {
-        env_texts_add(changes, "UV_NO_SYNC=1");
+    AUTO_FREE char *hook = mem_printf("%s/" IMPORT_HOOK_DIR, env->bin_dir);
+    AUTO_FREE char *project = mem_printf("WINNOW_PROJECT=%s", words->project_root);
+    trial_add_python_hook(env, words, hook, changes);
+    env_texts_add(changes, project);
+    if (words->is_sent) {
+        env_texts_add(changes, "WINNOW_PROJECT_SENT=1");
+    }
+    if (words->original_root != NULL) {
+        AUTO_FREE char *dir = original_path(words, ".");
+        env_managers_protect(dir, changes);
+        env_managers_protect(words->original_root, changes);
     }
 }
 
@@ -460,10 +468,8 @@ static void add_inherited(struct trial_launch *launch,
     if (words->experiment != NULL) {
         change_experiment(env, words, &changes);
     }
-    if (words->original_root != NULL && !in_container) {
-        AUTO_FREE char *hook = mem_printf("%s/" IMPORT_HOOK_DIR, env->bin_dir);
-        trial_add_python_hook(env, words, hook, &changes);
-        protect_venv(words, &changes);
+    if (!in_container) {
+        add_import_hook(env, words, &changes);
     }
     trial_wandb_variables(env, words, &changes);
     if (words->wandb_path != NULL) {
@@ -477,12 +483,7 @@ static void add_inherited(struct trial_launch *launch,
         strbuf_addf(&entry, "=%s", words->inputs[i]);
         env_texts_add(&changes, strbuf_cstr(&entry));
     }
-    if (changes.len > 0) {
-        add_changed(launch, env, &changes);
-    } else {
-        strbuf_add(&launch->payload, env->block.ptr, env->block.len);
-        launch->envc = env->len;
-    }
+    add_changed(launch, env, &changes);
     env_texts_fini(&changes);
 }
 
@@ -576,9 +577,7 @@ static bool uv_needs_script(const struct python_command *python,
         return false;
     }
     AUTO_FREE char *path = original_path(words, target);
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT((size_t)PAYLOAD_MAX);
-    return fsx_read_file(target[0] == '/' ? target : path, &text, NULL) != ERR_OK
-           || strstr(strbuf_cstr(&text), "# /// script") != NULL;
+    return script_may_have_metadata(target[0] == '/' ? target : path);
 }
 
 static void add_command(struct trial_launch *launch,

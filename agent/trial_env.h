@@ -76,6 +76,7 @@ struct trial_words {
     const char *project_root; /* the project's top, at or above work_dir */
     int64_t sweep_created_ms;
     const char *original_root;  /* the real path of which that is a copy; NULL: none */
+    bool is_sent;               /* see prepared_is_sent */
     const char *tmp_dir;        /* WINNOW_TMP */
     const char *params_path;    /* WINNOW_PARAMS */
     const char *artifacts_dir;  /* WINNOW_ARTIFACTS */

@@ -9,6 +9,7 @@
 
 #include "agent/agent_internal.h"
 #include "agent/files/copy_plan.h"
+#include "agent/prepare/environment.h"
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "core/config/config.h"
@@ -81,6 +82,8 @@ enum err_code trial_work_dir_make(struct trial *trial, struct err *err)
         .package = prepared->project.fd >= 0 ? prepared->root : NULL,
         .directory = text_or(prepared->left_out.directory, trial->sweep->root),
         .left_out = &prepared->left_out,
+        .link_path = prepared->env != NULL ? prepared->env->link_path : NULL,
+        .link_target = prepared->env != NULL ? prepared->env->link_target : NULL,
         .growing = { trial->agent->work_dir, trial->sweep->checkpoint_path },
         .destination = text_or(trial->checkpoint_dir, trial->agent->work_dir),
     };

@@ -8,6 +8,7 @@
 
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
+#include "base/sys/git_top.h"
 #include "base/sys/network_fs.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
@@ -31,7 +32,8 @@ struct paths {
 struct planner {
     struct copy_plan *plan;
     const struct copy_source *source;
-    char *root; /* the real path of the user's directory */
+    char *root;           /* the real path of the user's directory */
+    bool has_file_status; /* the package has the modes and times of its files */
     struct copy_purpose purpose;
     struct project_ignore ignore;
     struct paths code, written, growing; /* below the top */
@@ -219,7 +221,7 @@ static bool has_original(const struct copy_source *source)
            || (source->left_out != NULL && source->left_out->directory != NULL);
 }
 
-/* A package has no times and only the executable bit. */
+/* A package for this machine has no times and only the executable bit. */
 static void take_original_status(const struct planner *p, struct copy_entry *entry)
 {
     AUTO_FREE char *path = fsx_path_join(p->root, entry->path);
@@ -227,7 +229,8 @@ static void take_original_status(const struct planner *p, struct copy_entry *ent
     struct stat *own = &entry->status;
     struct stat original;
     own->st_mode |= S_IWUSR;
-    if (has_original(p->source) && lstat(path, &original) == 0
+    if ((!p->has_file_status || !S_ISREG(own->st_mode)) && has_original(p->source)
+        && lstat(path, &original) == 0
         && ((original.st_mode ^ own->st_mode) & (S_IFMT | S_IXUSR)) == 0
         && (!S_ISREG(own->st_mode) || original.st_size == own->st_size)) {
         own->st_mode = original.st_mode;
@@ -316,30 +319,43 @@ static enum err_code list_pending(struct planner *p, struct err *err)
 }
 
 /* The list comes with the package, so it must not place anything below a link. */
-static void add_left_out(struct planner *p, const struct left_out_entry *entry)
+static void
+add_unpackaged(struct planner *p, const char *path, const char *source, bool is_large)
 {
-    const char *path = entry->path;
     AUTO_FREE char *dir =
         mem_strndup(path, (size_t)(text_or(strrchr(path, '/'), path) - path));
-    AUTO_FREE char *source = fsx_path_join(p->root, path);
     const struct listing in = { map_str_get(&p->plan->by_path, str_from(dir)),
-                                AS_ENTRIES,
-                                .is_surplus = entry->kind == LEFT_OUT_LARGE };
+                                AS_ENTRIES, .is_surplus = is_large };
     if (in.directory != NULL && in.directory->kind == COPY_DIRECTORY
         && copy_plan_find(p->plan, path) == NULL) {
         add_entry(p, path, source, in);
     }
 }
 
+/* The user's repository has the history too, unless it is at another commit. Owned. */
+static char *repository_top(const struct planner *p)
+{
+    const char *package = p->source->package;
+    AUTO_FREE char *sent =
+        p->has_file_status ? fsx_path_join(package, PACKAGE_OWN_DIR) : NULL;
+    AUTO_FREE char *sent_head = sent != NULL ? git_head_read(sent) : NULL;
+    AUTO_FREE char *top = sent_head != NULL ? git_find_top(p->root) : NULL;
+    AUTO_FREE char *head = top != NULL ? git_head_read(top) : NULL;
+    if (sent_head != NULL && strcmp(sent_head, text_or(head, "")) != 0) {
+        return mem_take(&sent);
+    }
+    return has_original(p->source) ? mem_strdup(p->root) : NULL;
+}
+
 static void add_repository(struct planner *p)
 {
-
-    AUTO_FREE char *git_dir = git_directory(p->root);
+    p->plan->repository = p->source->is_export ? NULL : repository_top(p);
+    AUTO_FREE char *git_dir =
+        p->plan->repository != NULL ? git_directory(p->plan->repository) : NULL;
     struct copy_entry entry = { .kind = COPY_REPOSITORY,
                                 .parent = p->plan->entries.ptr[0],
                                 .may_change = p->source->package == NULL };
-    if (!p->source->is_export && has_original(p->source)
-        && lstat(git_dir, &entry.status) == 0) {
+    if (git_dir != NULL && lstat(git_dir, &entry.status) == 0) {
         entry.path = mem_strdup(".git");
         entry.source = mem_take(&git_dir);
         push_entry(p, entry);
@@ -364,7 +380,12 @@ static enum err_code list_entries(struct planner *p, struct err *err)
     }
     for (size_t i = 0; source->package != NULL && i < source->left_out->entries.len;
          i++) {
-        add_left_out(p, &source->left_out->entries.ptr[i]);
+        const struct left_out_entry *entry = &source->left_out->entries.ptr[i];
+        AUTO_FREE char *path = fsx_path_join(p->root, entry->path);
+        add_unpackaged(p, entry->path, path, entry->kind == LEFT_OUT_LARGE);
+    }
+    if (source->link_path != NULL) {
+        add_unpackaged(p, source->link_path, source->link_target, false);
     }
     return list_pending(p, err);
 }
@@ -388,8 +409,12 @@ static struct copy_purpose purpose_of(const struct copy_source *source)
 static enum err_code
 make_plan(struct copy_plan *plan, const struct copy_source *source, struct err *err)
 {
+    AUTO_FREE char *status =
+        fsx_path_join(text_or(source->package, ""), FILE_STATUS_FILE);
     struct planner p = { .plan = plan,
                          .source = source,
+                         .has_file_status =
+                             source->package != NULL && fsx_exists(status),
                          .purpose = purpose_of(source) };
     /* A new link changes a file's ctime, by which changes of `inputs` are detected. */
     plan->has_hard_links = !source->is_export && source->spec->inputs.len == 0;
@@ -503,5 +528,6 @@ static void entry_destroy(struct copy_entry *entry)
 void copy_plan_fini(struct copy_plan *plan)
 {
     map_str_fini(&plan->by_path);
+    mem_free(mem_take(&plan->repository));
     vec_destroy_all(&plan->entries, entry_destroy);
 }

@@ -9,9 +9,10 @@
 /* All borrowed. */
 struct copy_source {
     const struct sweep_spec *spec;
-    const char *package;             /* unpacked; NULL: `directory` is copied */
-    const char *directory;           /* the user's */
-    const struct left_out *left_out; /* what the package takes from there */
+    const char *package;                 /* unpacked; NULL: `directory` is copied */
+    const char *directory;               /* the user's */
+    const struct left_out *left_out;     /* what the package takes from there */
+    const char *link_path, *link_target; /* an environment that it lacks; NULL: none */
     const char *growing[2]; /* directories that winnow fills, which are never copied */
     const char
         *destination; /* a directory on the copy's file system; NULL: a local disk */
@@ -51,6 +52,7 @@ struct copy_plan {
     const char
         *too_large; /* a directory that is a link only because of its size, or NULL */
 
+    char *repository;    /* the top of the working tree whose `.git` it borrows */
     bool has_hard_links; /* otherwise symbolic ones replace them */
     bool has_dataset;
     bool is_outdated; /* set it if the source is another one */

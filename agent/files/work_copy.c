@@ -260,10 +260,8 @@ static enum err_code remove_outdated(const char *path, struct err *err)
     return fsx_remove_tree(path, err);
 }
 
-static enum err_code make_entry(const struct work_copy *copy,
-                                const struct copy_source *source,
-                                struct copy_entry *entry,
-                                struct err *err)
+static enum err_code
+make_entry(const struct work_copy *copy, struct copy_entry *entry, struct err *err)
 {
     if (entry->kind == COPY_DIRECTORY) {
         return make_directory(copy, entry, err);
@@ -273,7 +271,7 @@ static enum err_code make_entry(const struct work_copy *copy,
         return err->code;
     }
     if (entry->kind == COPY_REPOSITORY) {
-        git_stand_in_make(path, source->directory, copy->ancestors.git);
+        git_stand_in_make(path, copy->plan.repository, copy->ancestors.git);
         return ERR_OK;
     }
     if (entry->kind == COPY_HARD_LINK) {
@@ -307,7 +305,7 @@ make_entries(struct work_copy *copy, const struct copy_source *source, struct er
         struct copy_entry *entry = copy->plan.entries.ptr[i];
         entry->needs_stamp = !copy->is_used || !is_intact(copy, entry);
         if (entry->needs_stamp) {
-            code = make_entry(copy, source, entry, err);
+            code = make_entry(copy, entry, err);
         }
         if (entry->needs_stamp && entry->parent != NULL
             && !entry->parent->needs_stamp) {

@@ -4,7 +4,8 @@
  * Requirement files are read here and not by pip, so that all that they name is part of
  * the hash: files that name each other become one, wheels are named by their content,
  * and source folders are copied, because pip writes into them and a project may be
- * read-only. A link to sources (`-e`) therefore becomes an installed copy.
+ * read-only. A link to sources (`-e`) therefore becomes an installed copy. conda starts
+ * pip itself, so the pip section of its file is read only for the hash.
  *
  * Owns: the recipe while it is read. Knows: files and core/spec/requirements.h. Does
  * not know: interpreters, pip's own syntax beyond that. */
@@ -79,6 +80,19 @@ static enum err_code add_links(struct reader *r, const char *dir, const char *pa
     return code;
 }
 
+/* conda keeps a link to the sources, so only their description is installed. */
+static void add_editable(struct reader *r, const char *dir)
+{
+    static const char *const names[] = { "pyproject.toml", "setup.py", "setup.cfg" };
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        AUTO_FREE char *path = fsx_path_join(dir, names[i]);
+        struct blob_hash hash;
+        if (tree_sum(path, NULL, &hash, NULL) == ERR_OK) {
+            note(r, "editable", hash.hex);
+        }
+    }
+}
+
 /* pip takes local paths from the project's folder, whichever file names them. */
 static enum err_code
 add_local(struct reader *r, const struct requirement *local, struct strbuf *out)
@@ -91,12 +105,17 @@ add_local(struct reader *r, const struct requirement *local, struct strbuf *out)
                        path);
     }
     env_texts_add(&r->recipe->paths, full);
+    r->recipe->installs_project |= r->recipe->kind == ENV_CONDA && fsx_is_dir(full);
+    if (r->recipe->kind == ENV_CONDA && local->is_editable) {
+        add_editable(r, full);
+        return ERR_OK;
+    }
     enum err_code code = tree_sum(full, NULL, &hash, r->err);
     if (code != ERR_OK) {
         return code;
     }
     strbuf_addf(&r->recipe->text, "local %s%.*s\n", hash.hex, STR_ARG(local->rest));
-    if (fsx_is_dir(full)) {
+    if (r->recipe->kind == ENV_PYTHON && fsx_is_dir(full)) {
         strbuf_addf(out, "./" ENV_SOURCE_FORMAT, r->recipe->sources.len);
         env_texts_add(&r->recipe->sources, full);
     } else {
@@ -147,7 +166,10 @@ static enum err_code add_line(struct reader *r,
         break;
     }
     strbuf_addf(out, "%.*s\n", STR_ARG(line));
-    strbuf_addf(&r->recipe->text, "line %.*s\n", STR_ARG(line));
+    /* The text of a conda file is there already. */
+    if (r->recipe->kind == ENV_PYTHON || r->files.len > 0) {
+        strbuf_addf(&r->recipe->text, "line %.*s\n", STR_ARG(line));
+    }
     return ERR_OK;
 }
 
@@ -236,14 +258,33 @@ read_python_file(struct reader *r, const char *path, const struct env_options *o
     return code;
 }
 
+/* Line by line, because pip accepts more than is known here, and reports the rest. */
+static void
+read_pip_section(const struct reader *r, const char *path, struct env_texts *lines)
+{
+    AUTO_FREE char *dir = mem_strndup(path, (size_t)(text_base_name(path) - path));
+    AUTO_STRBUF struct strbuf unused = STRBUF_INIT(YAML_BYTES_MAX);
+    r->recipe->constraints = STRBUF_INIT(YAML_BYTES_MAX);
+    for (size_t i = 0; i < lines->len; i++) {
+        struct err ignored = { 0 };
+        struct reader pip = { .folder = dir, .recipe = r->recipe, .err = &ignored };
+        IGNORE_ERR(
+            read_lines(&pip, &(struct env_texts){ &lines->items[i], 1 }, &unused),
+            "pip reports it");
+        env_texts_fini(&pip.files);
+    }
+}
+
 static enum err_code read_conda_file(struct reader *r, const char *path)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(0);
+    CLEANUP(env_texts_fini) struct env_texts pip = { 0 };
     enum err_code code = read_text(path, &bytes, r->err);
     if (code == ERR_OK) {
-        code = env_parse_conda(strbuf_cstr(&bytes), bytes.len, path, r->err);
+        code = env_parse_conda(strbuf_cstr(&bytes), bytes.len, path, &pip, r->err);
     }
     strbuf_add_str(&r->recipe->text, strbuf_str(&bytes));
+    read_pip_section(r, path, &pip);
     r->recipe->file = mem_strdup(path);
     return code;
 }
@@ -256,6 +297,7 @@ static void read_image(struct reader *r, const char *image)
         r->recipe->file = fsx_path_join(r->folder, image);
         env_texts_add(&r->recipe->paths, r->recipe->file);
     }
+    r->recipe->is_external = r->recipe->kind == ENV_DOCKER || r->recipe->file != NULL;
 }
 
 /* The file that MLflow takes when nothing is said. */

@@ -25,14 +25,10 @@ struct env_recipe {
     struct env_texts links;   /* PYTHON: folders (absolute) and URLs of wheels */
     char *file;               /* CONDA, and an image file of APPTAINER: absolute */
     struct env_texts paths;   /* all files and directories that were read */
+    bool is_external; /* it is outside the cache and may change, so it is inspected each
+                         time */
+    bool installs_project; /* it may lead to the project's directory, which it needs */
 };
-
-/* The image is kept outside the cache and may change, so it is inspected each time. */
-static inline bool env_recipe_is_external(const struct env_recipe *recipe)
-{
-    return recipe->kind == ENV_DOCKER
-           || (recipe->kind == ENV_APPTAINER && recipe->file != NULL);
-}
 
 /* Name of the i-th source in the environment's folder. */
 #define ENV_SOURCE_FORMAT "src-%zu"

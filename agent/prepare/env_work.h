@@ -6,6 +6,7 @@
 
 #include <uv.h>
 
+#include "agent/prepare/env_manager.h"
 #include "agent/prepare/env_recipe.h"
 #include "agent/prepare/tool.h"
 #include "base/sys/cache.h"
@@ -32,6 +33,12 @@ struct env_work {
     VEC(struct env_command) commands;
     size_t at;                     /* the running command */
     struct env_texts link_targets; /* APPTAINER: see env_apptainer_locate */
+    char *command_dir;             /* NULL: that of the entry */
+    struct env_texts variables;    /* for the commands */
+    struct managed_project managed;
+    /* private to env_managed.c: */
+    char *original; /* the user's project, whose environment is used; NULL: none */
+    bool may_sync;  /* it asks for the same as the trials' project */
     /* private to prepare_environment.c: */
     uv_work_t job; /* on the thread pool */
     void (*job_run)(struct env_work *work);
@@ -70,6 +77,7 @@ extern const struct env_ops env_python;
 extern const struct env_ops env_conda;
 extern const struct env_ops env_docker;
 extern const struct env_ops env_apptainer;
+extern const struct env_ops env_managed;
 
 /* Takes nothing: program and program_note are set when code is ERR_OK. */
 void env_program_found(struct env_work *work,
@@ -83,6 +91,10 @@ enum err_code env_take_variables(const struct env_work *work,
 
 /* APPTAINER: finds the image file and the targets of the project's links. Blocking. */
 void env_apptainer_locate(struct env_work *work);
+
+bool env_managed_may_apply(const struct preparation *prep);
+/* Sets `managed` if the command's manager needs an environment prepared. Blocking. */
+void env_managed_locate(struct env_work *work);
 
 /* Adds a command of these words (NULL ends them) and gives it for more. */
 struct env_command *

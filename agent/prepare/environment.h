@@ -16,6 +16,7 @@
 /* Folder of the cache, and what lies in that of an environment. */
 #define ENV_CACHE_KIND    "envs"
 #define ENV_PREFIX_NAME   "env"
+#define ENV_PROJECT_NAME  "project" /* a copy of the package that it has installed */
 #define ENV_PACKAGES_NAME "packages.txt"
 /* The list among the artifacts of each run. */
 #define ENV_ARTIFACT_NAME "environment/packages.txt"
@@ -33,14 +34,16 @@ enum container_user {
 };
 
 struct environment {
-    enum env_kind kind;        /* never AUTO or SYSTEM */
-    struct blob_hash hash;     /* of all that it is made of */
+    enum env_kind kind;    /* never AUTO; SYSTEM: that of a manager (env_manager.h) */
+    struct blob_hash hash; /* of all that it is made of */
     struct blob_hash packages; /* of the list of what was installed */
-    char *list;                /* that list: a file, which may go with the cache */
+    char *list;   /* that list: a file, which may go with the cache; or NULL */
     char *prefix; /* its directory in the cache, as VIRTUAL_ENV or CONDA_PREFIX say;
                      NULL: an image that is kept elsewhere */
-    struct env_texts variables; /* of conda packages, or of the image */
-    struct cache_entry entry;   /* holds it */
+    struct env_texts variables;    /* of conda packages, the image or the manager */
+    struct cache_entry entry;      /* holds it */
+    bool has_project_copy;         /* editable installs lead to ENV_PROJECT_NAME */
+    char *link_path, *link_target; /* that working copies need; NULL: none */
     /* Containers: */
     char *program; /* of the engine's client */
     bool podman;   /* the engine, whatever the name of its client */
@@ -53,8 +56,8 @@ struct environment {
 /* NULL allowed. */
 void environment_destroy(struct environment *env);
 
-/* PYTHON, CONDA: what activating it does to variables: `NAME=VALUE` sets, `NAME`
- * unsets. The winnow folder `bin` stays first in PATH. */
+/* Except for containers: what activating it does to variables: `NAME=VALUE` sets,
+ * `NAME` unsets. The winnow folder `bin` stays first in PATH. */
 void environment_variables(const struct environment *env,
                            const char *bin,
                            const char *path,

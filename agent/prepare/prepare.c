@@ -46,6 +46,12 @@ void prepared_set_root(struct prepared *prepared,
     prepared->directory = project_workdir(&sweep->spec->project, root);
 }
 
+bool prepared_is_sent(const struct prepared *prepared)
+{
+    return (prepared->project.fd >= 0 && prepared->left_out.directory == NULL)
+           || (prepared->env != NULL && prepared->env->has_project_copy);
+}
+
 struct prepared *prepared_ref(struct prepared *prepared)
 {
     prepared->refs++;

@@ -134,6 +134,9 @@ struct prepared {
 void prepared_set_root(struct prepared *prepared,
                        const struct sweep_file *sweep,
                        const char *root);
+/* Whether editable installs of the project lead elsewhere than to the user's directory.
+ */
+bool prepared_is_sent(const struct prepared *prepared);
 struct prepared *prepared_ref(struct prepared *prepared) MUST_USE;
 /* NULL allowed. */
 void prepared_unref(struct prepared *prepared);

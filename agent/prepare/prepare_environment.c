@@ -37,13 +37,13 @@
 #define LOG_CHUNK ((size_t)32 * 1024)
 #define FAILED    "winnow: failed: "
 #define PIP_VARIABLES                                                                  \
-    "PIP_DISABLE_PIP_VERSION_CHECK=1", "PIP_NO_INPUT=1", "PIP_PROGRESS_BAR=off",       \
-        "PIP_ROOT_USER_ACTION=ignore"
+    "PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_INPUT=1 PIP_PROGRESS_BAR=off "             \
+    "PIP_ROOT_USER_ACTION=ignore"
+#define OFFLINE_VARIABLES "CONDA_OFFLINE=true MAMBA_OFFLINE=true"
 
 static const struct env_ops *const kinds[ENV_NR] = {
-    [ENV_PYTHON] = &env_python,
-    [ENV_CONDA] = &env_conda,
-    [ENV_DOCKER] = &env_docker,
+    [ENV_SYSTEM] = &env_managed,      [ENV_PYTHON] = &env_python,
+    [ENV_CONDA] = &env_conda,         [ENV_DOCKER] = &env_docker,
     [ENV_APPTAINER] = &env_apptainer,
 };
 
@@ -63,6 +63,10 @@ static void work_free(struct env_work *work)
     env_recipe_fini(&work->recipe);
     env_texts_fini(&work->candidates);
     env_texts_fini(&work->link_targets);
+    env_texts_fini(&work->variables);
+    managed_project_fini(&work->managed);
+    mem_free(work->command_dir);
+    mem_free(work->original);
     strbuf_fini(&work->found);
     mem_free(work->second_best);
     mem_free(work->second_best_note);
@@ -156,6 +160,13 @@ static void log_verdict(const struct env_work *work, char *out, size_t size)
 /* ---- built ------------------------------------------------------------------------
  */
 
+/* A package is read-only, and may leave the cache before the environment does. */
+static bool needs_project_copy(const struct env_work *work)
+{
+    return work->recipe.installs_project && !work->recipe.is_external
+           && work->prep->made->project.fd >= 0;
+}
+
 /* The environment that the entry holds. */
 static enum err_code take(struct env_work *work, struct err *err)
 {
@@ -165,6 +176,7 @@ static enum err_code take(struct env_work *work, struct err *err)
         (struct environment){ .kind = work->recipe.kind,
                               .list = fsx_path_join(work->entry.dir, ENV_PACKAGES_NAME),
                               .link_targets = work->link_targets,
+                              .has_project_copy = needs_project_copy(work),
                               .entry = { .fd = -1 } };
     work->link_targets = (struct env_texts){ 0 };
     blob_of_bytes(work->recipe.text.ptr, work->recipe.text.len, &env->hash);
@@ -173,7 +185,7 @@ static enum err_code take(struct env_work *work, struct err *err)
     if (code == ERR_OK && kinds[env->kind]->take != NULL) {
         code = kinds[env->kind]->take(work, env, err);
     }
-    if (!env_recipe_is_external(&work->recipe)) {
+    if (!work->recipe.is_external) {
         env->prefix = mem_take(&work->prefix);
         env->entry = work->entry;
         work->entry = (struct cache_entry){ .fd = -1 };
@@ -316,10 +328,6 @@ static void watch(struct preparation *prep)
 static enum err_code
 command_start(struct env_work *work, const struct env_command *command, struct err *err)
 {
-    static const char *const online[] = { PIP_VARIABLES, NULL };
-    static const char *const offline[] = { PIP_VARIABLES, "CONDA_OFFLINE=true",
-                                           "MAMBA_OFFLINE=true", NULL };
-    bool off = work->prep->sweep->spec->project.env_options.offline;
     AUTO_FREE char *path = command->output != NULL
                                ? fsx_path_join(work->entry.dir, command->output)
                                : NULL;
@@ -331,10 +339,10 @@ command_start(struct env_work *work, const struct env_command *command, struct e
         }
     }
     struct tool_command start = { .name = command->name,
-                                  .dir = work->entry.dir,
+                                  .dir = text_or(work->command_dir, work->entry.dir),
                                   .words = (const char *const *)command->words.items,
                                   .len = command->words.len,
-                                  .env = off ? offline : online,
+                                  .env = &work->variables,
                                   .stdout_fd = out >= 0 ? out : work->entry.fd,
                                   .stderr_fd = work->entry.fd };
     return tool_start(&work->tool, &work->prep->preparer->host, &start, on_command_done,
@@ -344,7 +352,7 @@ command_start(struct env_work *work, const struct env_command *command, struct e
 static void command_next(struct env_work *work)
 {
     struct err err = { 0 };
-    if (work->at == work->commands.len && env_recipe_is_external(&work->recipe)) {
+    if (work->at == work->commands.len && work->recipe.is_external) {
         on_ready(work);
         return;
     }
@@ -366,6 +374,26 @@ static void command_next(struct env_work *work)
         return;
     }
     prepare_wake(work->prep, LOOK_MS, watch);
+}
+
+static enum err_code copy_project(struct env_work *work, struct err *err)
+{
+    const char *root = work->prep->made->root;
+    AUTO_FREE char *to = fsx_path_join(work->entry.dir, ENV_PROJECT_NAME);
+    AUTO_FREE char *repository = fsx_path_join(root, PACKAGE_OWN_DIR);
+    AUTO_FREE char *git = fsx_path_join(to, ".git");
+    AUTO_FREE char *file = mem_take(&work->recipe.file);
+    if (file != NULL) {
+        work->recipe.file = text_has_head(file, root, '/')
+                                ? mem_printf("%s%s", to, file + strlen(root))
+                                : mem_take(&file);
+    }
+    if (fsx_copy_tree(root, to, tree_skipped, tree_skipped_len, err) != ERR_OK) {
+        return err->code;
+    }
+    /* Build tools may take the version from it. */
+    git_stand_in_make(git, repository, (struct git_snapshot){ .head = NULL });
+    return ERR_OK;
 }
 
 /* On the pool: an empty folder with the files that pip reads. */
@@ -393,12 +421,17 @@ static void lay_out(struct env_work *work)
         code = fsx_copy_tree(recipe->sources.items[i], to, tree_skipped,
                              tree_skipped_len, err);
     }
+    IGNORE_ERR(code == ERR_OK && needs_project_copy(work) && copy_project(work, err),
+               "it is in job_err");
 }
 
 static void on_laid_out(struct env_work *work)
 {
     int64_t limit_ms = work->prep->sweep->spec->project.env_options.time_limit_ms;
     work->deadline_ns = mono_add_ms(clock_mono(), limit_ms).ns;
+    bool is_offline = work->prep->sweep->spec->project.env_options.offline;
+    env_manager_add_list(PIP_VARIABLES, &work->variables);
+    env_manager_add_list(is_offline ? OFFLINE_VARIABLES : NULL, &work->variables);
     kinds[work->recipe.kind]->commands(work);
     command_next(work);
 }
@@ -489,6 +522,10 @@ void env_program_found(struct env_work *work, enum err_code code, const struct e
     }
     strbuf_addf(&work->recipe.text, "program %s %s\n", work->program_note,
                 work->program);
+    if (work->recipe.installs_project) { /* a package's path has its hash */
+        strbuf_addf(&work->recipe.text, "project %s\n",
+                    text_or(work->original, work->prep->made->root));
+    }
     blob_of_bytes(work->recipe.text.ptr, work->recipe.text.len, &hash);
     hash.hex[NAME_LEN] = '\0';
     code = cache_open(work->prep->preparer->cache_dir, ENV_CACHE_KIND, hash.hex,
@@ -497,7 +534,9 @@ void env_program_found(struct env_work *work, enum err_code code, const struct e
         finish(work, code, &failure);
         return;
     }
-    work->prefix = fsx_path_join(work->entry.dir, ENV_PREFIX_NAME);
+    work->prefix =
+        fsx_path_join(work->entry.dir, work->managed.manager != NULL ? ENV_PROJECT_NAME
+                                                                     : ENV_PREFIX_NAME);
     cache_look(work);
 }
 
@@ -512,13 +551,16 @@ static void recipe_read(struct env_work *work)
                "looked at on the loop's thread");
     if (work->recipe.kind == ENV_APPTAINER) {
         env_apptainer_locate(work);
+    } else if (work->recipe.kind == ENV_SYSTEM && work->job_err.code == ERR_OK
+               && env_managed_may_apply(work->prep)) {
+        env_managed_locate(work);
     }
 }
 
 static void on_recipe(struct env_work *work)
 {
     struct err err = { 0 };
-    if (kinds[work->recipe.kind] != NULL) {
+    if (work->recipe.kind != ENV_SYSTEM || work->managed.manager != NULL) {
         kinds[work->recipe.kind]->find(work);
     } else {
         finish(work, ERR_OK, &err);
@@ -528,7 +570,8 @@ static void on_recipe(struct env_work *work)
 static void environment_begin(struct preparation *prep)
 {
     struct err none = { 0 };
-    if (sweep_spec_env(prep->sweep->spec)->kind == ENV_SYSTEM) {
+    if (sweep_spec_env(prep->sweep->spec)->kind == ENV_SYSTEM
+        && !env_managed_may_apply(prep)) {
         prepare_done(prep, ERR_OK, &none);
         return;
     }

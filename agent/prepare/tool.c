@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/mem.h"
 #include "base/strbuf.h"
+#include "core/spec/environment.h"
 
 static void on_news(struct helper_attempt *process, const struct helper_news *news)
 {
@@ -63,8 +64,8 @@ enum err_code tool_start(struct tool *tool,
     for (size_t i = 0; i < command->len; i++) {
         add_text(&payload, command->words[i]);
     }
-    for (size_t i = 0; command->env != NULL && command->env[i] != NULL; i++) {
-        add_text(&payload, command->env[i]);
+    for (size_t i = 0; command->env != NULL && i < command->env->len; i++) {
+        add_text(&payload, command->env->items[i]);
         envc++;
     }
     strbuf_add(&payload, host->env.ptr, host->env.len);

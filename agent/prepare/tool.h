@@ -15,6 +15,7 @@
 #include "base/err.h"
 #include "base/str.h"
 
+struct env_texts;
 struct tool;
 
 /* What programs of the agent are started with; borrowed, for the agent's life. */
@@ -42,8 +43,8 @@ struct tool_command {
     const char *dir;          /* working directory */
     const char *const *words; /* words[0] is the program, absolute */
     size_t len;
-    const char *const *env; /* NAME=VALUE, before the agent's own; NULL-terminated */
-    int stdout_fd;          /* borrowed */
+    const struct env_texts *env; /* NAME=VALUE, before the agent's own; may be NULL */
+    int stdout_fd;               /* borrowed */
     int stderr_fd;
 };
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agent/files/copy_plan.h"
+#include "agent/prepare/env_manager.h"
 #include "agent/process/streams.h"
 #include "base/sys/fsx.h"
 
@@ -18,6 +19,7 @@ struct probe_copy {
     char *backup;
     struct ancestors ancestors;
     VEC(char *) variables;
+    struct env_texts manager_variables;
 };
 
 static void probe_copy_fini(struct probe_copy *copy)
@@ -27,6 +29,7 @@ static void probe_copy_fini(struct probe_copy *copy)
     }
     ancestors_fini(&copy->ancestors);
     vec_destroy_all(&copy->variables, mem_free);
+    env_texts_fini(&copy->manager_variables);
     mem_free(copy->here);
     mem_free(copy->project);
     mem_free(copy->temporary);
@@ -45,6 +48,36 @@ enum err_code try_directory_create(char **dir_out, struct err *err)
                : err_set_errno(err, errno, "cannot create the directory '%s'", dir);
 }
 
+/* As an agent does. If the manager fails, the probe shows why. */
+static void prepare_manager(struct probe_copy *copy, const struct program *program)
+{
+    const struct env_texts words = { unconst(program->words), program->len };
+    CLEANUP(managed_project_fini)
+    struct managed_project found =
+        managed_project_find(copy->project, program->workdir, &words);
+    if (found.manager != NULL) {
+        AUTO_FREE char *dir = fsx_path_join(copy->project, found.dir);
+        AUTO_VEC VEC(const char *) argv = { 0 };
+        AUTO_STRBUF struct strbuf output = STRBUF_INIT(YAML_BYTES_MAX);
+        const char *const start[] = { "/bin/sh", "-c", "cd \"$0\" && exec \"$@\"", dir,
+                                      found.manager->program };
+        for (size_t i = 0; i < ARRAY_LEN(start) + found.query.len; i++) {
+            vec_push(&argv, i < ARRAY_LEN(start)
+                                ? start[i]
+                                : found.query.items[i - ARRAY_LEN(start)]);
+        }
+        vec_push(&argv, NULL);
+        const struct command query = { argv.ptr,
+                                       .timeout_ms = ENV_TIME_LIMIT_MS_DEFAULT };
+        if (command_run(&query, &output, NULL) == ERR_OK) {
+            env_manager_add_variables(found.manager, strbuf_str(&output), dir,
+                                      &copy->manager_variables);
+        }
+    }
+    env_managers_protect(copy->here, &copy->manager_variables);
+    env_managers_protect(copy->project, &copy->manager_variables);
+}
+
 static enum err_code
 make_copy(struct probe_copy *copy, const struct program *program, struct err *err)
 {
@@ -53,6 +86,7 @@ make_copy(struct probe_copy *copy, const struct program *program, struct err *er
         || try_directory_create(&copy->temporary, err) != ERR_OK) {
         return err->code;
     }
+    prepare_manager(copy, program);
     const struct sweep_spec spec = { .project = { .workdir =
                                                       unconst(program->workdir) } };
     const struct copy_source source = { .spec = &spec,
@@ -75,7 +109,6 @@ static void set_variables(struct probe_copy *copy, const char *const *given)
 {
     AUTO_FREE char *library = line_flush_open((const char *[]){ copy->temporary }, 1);
     AUTO_FREE char *scratch = fsx_path_join(copy->temporary, "tmp");
-    AUTO_FREE char *venv = fsx_path_join(copy->project, ".venv");
     /* One thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
     const char *preload = text_or(getenv("LD_PRELOAD"), "");
     for (; *given != NULL; given++) {
@@ -94,8 +127,8 @@ static void set_variables(struct probe_copy *copy, const char *const *given)
     vec_push(&copy->variables, mem_printf("WINNOW_COPY=%s", copy->ancestors.end));
     vec_push(&copy->variables, mem_printf("WINNOW_ORIGINAL=%s", copy->project));
     vec_push(&copy->variables, mem_printf("WINNOW_KEEP=%s", copy->backup));
-    if (fsx_exists(".venv") || fsx_exists(venv)) { /* uv would install the copy there */
-        vec_push(&copy->variables, mem_strdup("UV_NO_SYNC=1"));
+    for (size_t i = 0; i < copy->manager_variables.len; i++) {
+        vec_push(&copy->variables, mem_strdup(copy->manager_variables.items[i]));
     }
     vec_push(&copy->variables, NULL);
 }

@@ -109,10 +109,14 @@ enum err_code env_parse_python(const char *text,
                                struct env_python *out,
                                struct err *err);
 
-/* A conda.yaml: checks that it is one; conda reads it. */
+/* A conda.yaml: checks that it is one, and adds the lines of its pip section to `pip`,
+ * which may be NULL. conda reads the rest. */
 MUST_USE
-enum err_code
-env_parse_conda(const char *text, size_t len, const char *source, struct err *err);
+enum err_code env_parse_conda(const char *text,
+                              size_t len,
+                              const char *source,
+                              struct env_texts *pip,
+                              struct err *err);
 
 /* ---- writing ---- */
 

@@ -98,8 +98,11 @@ enum err_code env_parse_python(const char *text,
 
 /* ---- conda ---- */
 
-enum err_code
-env_parse_conda(const char *text, size_t len, const char *source, struct err *err)
+enum err_code env_parse_conda(const char *text,
+                              size_t len,
+                              const char *source,
+                              struct env_texts *pip,
+                              struct err *err)
 {
     struct yaml_node *AUTO_YAML root = NULL;
     enum err_code code = yaml_parse_aliases(text, len, source, &root, err);
@@ -110,6 +113,12 @@ env_parse_conda(const char *text, size_t len, const char *source, struct err *er
     if (needed == NULL || needed->kind != YAML_SEQ) {
         return yaml_err(err, source, root,
                         "a conda environment must be a map with a list 'dependencies'");
+    }
+    for (size_t i = 0; pip != NULL && i < needed->len; i++) {
+        const struct yaml_node *lines = yaml_get(needed->items[i], "pip");
+        for (size_t k = 0; lines != NULL && k < lines->len; k++) {
+            env_texts_add(pip, text_or(lines->items[k]->text, ""));
+        }
     }
     return ERR_OK;
 }

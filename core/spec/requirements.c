@@ -98,7 +98,12 @@ struct requirement requirement_read(struct str line)
     if (kind == REQUIREMENT_OTHER || kind == REQUIREMENT_LOCAL) {
         struct requirement local = read_local(value);
         bool named = str_starts(str_trim(local.rest), STR_LIT("@")); /* name @ URL */
+        local.is_editable = kind == REQUIREMENT_LOCAL;
         return names_file(local.path) && !named ? local : other;
+    }
+    /* As conda's manual once recommended. */
+    if (str_starts(value, STR_LIT("file:")) && !requirement_is_url(value)) {
+        value = str_sub(value, strlen("file:"), value.len);
     }
     return (struct requirement){ .kind = kind, .path = value };
 }

@@ -21,6 +21,7 @@ struct requirement {
     enum requirement_kind kind;
     struct str path; /* of all but OTHER */
     struct str rest; /* LOCAL: what follows the path, as "[extra] ; marker" */
+    bool is_editable;
 };
 
 /* Reads a line without comment and line's end. The views are into it. */

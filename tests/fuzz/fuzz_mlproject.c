@@ -42,7 +42,7 @@ static void read_environment(const char *text, size_t len)
         ASSERT(strncmp(err.msg, "m:", 2) == 0);
     }
     env_python_fini(&python);
-    IGNORE_ERR(env_parse_conda(text, len, "m", &err), "any answer will do");
+    IGNORE_ERR(env_parse_conda(text, len, "m", NULL, &err), "any answer will do");
     while (requirement_next(&rest, &line)) {
         struct requirement found = requirement_read(strbuf_str(&line));
         ASSERT(found.path.len + found.rest.len <= line.len);

@@ -65,6 +65,8 @@ class Observer:
 
     def audit(self, event: str, arguments: tuple[Any, ...]) -> None:
         if event == "open" and (path := self.project_path(arguments[0])):
+            if sys._getframe(1).f_globals.get("__name__") == "sitecustomize":
+                return  # the agent's hook
             if arguments[2] & os.O_ACCMODE != os.O_RDONLY and not os.path.isabs(arguments[0]):
                 self.refuse(f"writes '{path}'")
             self.read(state.FILE, path)

@@ -101,6 +101,9 @@ def become(request: Request, preloaded: Preloaded, outputs: list[int]) -> None:
 
 def begin(request: Request, preloaded: Preloaded) -> None:
     _skip_native_destructors()
+    for finder in sys.meta_path:  # the agent's hook, which has recorded the preloaded libraries
+        with contextlib.suppress(AttributeError, OSError):
+            getattr(finder, "begin_trial")()
     _preloaded_names.extend(sys.modules.keys() - {"__main__", "__mp_main__", "builtins", "sys"})
     Recorder(preloaded.imports.plan, request).watch_writes().install()
     Checker(preloaded.imports, request).install()

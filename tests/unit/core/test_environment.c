@@ -161,8 +161,9 @@ static void files_of_environments(void **state)
         err.msg,
         "p.yaml:1:1: unknown key 'pyhton' in 'p.yaml', did you mean 'python'?");
     env_python_fini(&python);
-    assert_ok(env_parse_conda("dependencies: [python=3.11]", 27, "c.yaml", &err), &err);
-    assert_code(env_parse_conda("name: x", 7, "c.yaml", &err), ERR_INVALID);
+    assert_ok(env_parse_conda("dependencies: [python=3.11]", 27, "c.yaml", NULL, &err),
+              &err);
+    assert_code(env_parse_conda("name: x", 7, "c.yaml", NULL, &err), ERR_INVALID);
     assert_string_equal(err.msg, "c.yaml:1:1: a conda environment must be a map with a "
                                  "list 'dependencies'");
 }

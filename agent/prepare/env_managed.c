@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* env_managed.c – prepares the environment of a command such as `uv run`.
+ *
+ * Where the agent sees the user's project, the manager runs there once, as it would by
+ * hand. So trials also get what the user has installed apart from the lock file.
+ * Elsewhere, it installs a copy of the package in the cache. */
+#include "agent/prepare/env_work.h"
+
+#include <unistd.h>
+
+#include "agent/prepare/environment.h"
+#include "agent/prepare/prepare.h"
+#include "agent/prepare/programs.h"
+#include "base/limits.h"
+#include "base/sys/fsx.h"
+#include "core/spec/sweep_spec.h"
+
+/* Conda activates its base environment at every login. */
+static bool user_has_chosen(const struct env_manager *manager, struct str variables)
+{
+    for (struct str entry; str_split_next(&variables, '\0', &entry);) {
+        size_t len = str_chr(entry, '=');
+        AUTO_FREE char *name = mem_strndup(entry.ptr, len);
+        struct str value = str_sub(entry, len + 1, entry.len);
+        if (str_list_has(str_from(manager->chosen), ' ', name) && value.len > 0
+            && !str_eq_c(value, "base")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct managed_project find_project(const struct preparation *prep)
+{
+    const struct sweep_spec *spec = prep->sweep->spec;
+    CLEANUP(env_texts_fini) struct env_texts command = { 0 };
+    for (size_t i = 0; spec->command != NULL && i < command_words_len(spec->command);
+         i++) {
+        env_texts_add(&command, command_word(spec->command, i));
+    }
+    return managed_project_find(prep->made->root, spec->project.workdir, &command);
+}
+
+/* In the user's directory, a manager finds the environment by itself. */
+bool env_managed_may_apply(const struct preparation *prep)
+{
+    const struct project *project = &prep->sweep->spec->project;
+    return project->env.kind != ENV_SYSTEM
+           && (prep->made->project.fd >= 0 || project_copies(project, false));
+}
+
+void env_managed_locate(struct env_work *work)
+{
+    const struct preparation *prep = work->prep;
+    const struct prepared *made = prep->made;
+    const struct project *project = &prep->sweep->spec->project;
+    bool is_packaged = made->project.fd >= 0;
+    struct managed_project *found = &work->managed;
+    *found = find_project(prep);
+    if (found->manager == NULL) {
+        return;
+    }
+    /* Another machine may have a checkout of its own at the same path. */
+    const char *original = text_or(made->left_out.directory, prep->sweep->root);
+    bool is_folder = project->git == NULL && project->archive == NULL;
+    bool is_current = (is_folder || made->left_out.directory != NULL)
+                      && access(original, W_OK) == 0
+                      && managed_project_is_same(found, made->root, original);
+    if (is_current || !is_packaged
+        || (made->left_out.directory != NULL && fsx_is_dir(original))) {
+        work->original = mem_strdup(original);
+        work->may_sync = is_current;
+    }
+    work->recipe.is_external = work->original != NULL;
+    work->recipe.installs_project = true;
+    work->program = program_find(prep->preparer->host.path, found->manager->program);
+    if (work->program == NULL
+        || (work->original == NULL
+            && user_has_chosen(found->manager, prep->preparer->host.env))) {
+        managed_project_fini(found);
+    }
+}
+
+static void managed_find(struct env_work *work)
+{
+    const struct err none = { 0 };
+    strbuf_addf(&work->recipe.text, "directory %s\n", work->managed.dir);
+    for (size_t i = 0; i < work->managed.query.len; i++) {
+        strbuf_addf(&work->recipe.text, "word %s\n", work->managed.query.items[i]);
+    }
+    work->program_note = mem_strdup(work->managed.manager->program);
+    env_program_found(work, ERR_OK, &none);
+}
+
+static char *project_dir(const struct env_work *work)
+{
+    return fsx_path_join(text_or(work->original, work->prefix), work->managed.dir);
+}
+
+static void managed_commands(struct env_work *work)
+{
+    const struct env_manager *manager = work->managed.manager;
+    const char *install[] = { "/bin/sh", "-c", manager->install, work->program, NULL };
+    const char *query[] = { work->program, NULL };
+    work->command_dir = project_dir(work);
+    env_manager_add_list(work->original == NULL ? manager->build
+                         : work->may_sync       ? NULL
+                                                : manager->no_sync,
+                         &work->variables);
+    if (work->original == NULL && manager->install != NULL) {
+        env_command_add(work, manager->program, install);
+    }
+    struct env_command *command = env_command_add(work, manager->program, query);
+    command->output = ENV_PACKAGES_NAME;
+    for (size_t i = 0; i < work->managed.query.len; i++) {
+        env_texts_add(&command->words, work->managed.query.items[i]);
+    }
+}
+
+/* In place of a list of packages, there is the output of the query. */
+static enum err_code
+managed_take(const struct env_work *work, struct environment *env, struct err *err)
+{
+    const struct env_manager *manager = work->managed.manager;
+    AUTO_STRBUF struct strbuf output = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_FREE char *list = mem_take(&env->list);
+    AUTO_FREE char *dir = project_dir(work);
+    enum err_code code = fsx_read_file(list, &output, err);
+    env_manager_add_variables(manager, strbuf_str(&output), work->entry.dir,
+                              &env->variables);
+    if (manager->needs_link) {
+        env->link_path = fsx_path_join(work->managed.dir, manager->directory);
+        env->link_target = fsx_path_join(dir, manager->directory);
+    }
+    return code;
+}
+
+const struct env_ops env_managed = { .find = managed_find,
+                                     .commands = managed_commands,
+                                     .take = managed_take,
+                                     .needed_file = "." };
