@@ -2,6 +2,7 @@
 /* trial_resume.c – connects an attempt to the files that follow its trial. */
 #include "agent/internal.h"
 
+#include <math.h>
 #include <signal.h>
 #include <unistd.h>
 
@@ -12,7 +13,9 @@
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
+#include "core/spec/results.h"
 #include "core/spec/spec_config.h"
+#include "core/work_files.h"
 #include "package/show.h"
 
 /* Looking for saves takes at most this part of one CPU. */
@@ -31,6 +34,7 @@ struct trial_resume {
     bool is_fallback; /* the attempts before it could not start */
     bool can_go_back; /* to an older snapshot, or to the start */
     bool is_ahead;    /* its checkpoint is ahead of the trial's reports */
+    bool skips_steps; /* its printed steps show that */
     bool has_started_over;
     bool is_settled; /* see trial_saves_end */
 
@@ -40,7 +44,9 @@ struct trial_resume {
     int64_t elapsed_ms, pause_ms;
     uint64_t digest_at_objective; /* of the files, when it first reported that */
     struct save_summary seen;
-    uint32_t early_saves; /* as in step_watch */
+    uint32_t early_saves;  /* as in step_watch */
+    char *unfinished_mark; /* until the next report */
+    double best_loss;
 };
 
 /* To the attempt's log, and to the user. */
@@ -121,7 +127,8 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     trial->checkpoint_dir = checkpoint.dir;
     trial->is_in_home = checkpoint.is_in_home;
     trial->resume = mem_alloc(sizeof *trial->resume);
-    *trial->resume = (struct trial_resume){ .trial = trial, .on_open = done };
+    *trial->resume =
+        (struct trial_resume){ .trial = trial, .on_open = done, .best_loss = INFINITY };
     trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt);
     trial->resume->saves.has_earlier_reports = trial->start.gap_step > 0;
     if (!checkpoint.is_used) {
@@ -234,6 +241,8 @@ static void poll_done(uv_work_t *work, int status)
     self->is_polling = false;
     self->seen = self->saves.watch.seen;
     self->early_saves = self->saves.step.early_saves;
+    mem_free(self->unfinished_mark);
+    self->unfinished_mark = trial_saves_unfinished_mark(&self->saves);
     self->digest_at_objective =
         trial->has_objective ? self->digest_at_objective : self->seen.digest;
     trial_job_done(trial);
@@ -249,28 +258,71 @@ static bool has_started_over(const struct trial *trial)
 }
 
 /* A program that saves before it evaluates never repeats an interrupted evaluation. */
+static void judge_first_report(struct trial *trial, const struct agent_point *point)
+{
+    struct trial_resume *self = trial->resume;
+    const struct first_report report = { .step = point->step,
+                                         .gap_step = trial->start.gap_step,
+                                         .has_step = !metric_names_counted(trial->names,
+                                                                           point->name),
+                                         .was_unfinished = self->saves.was_unfinished,
+                                         .early_saves = self->early_saves };
+    if (!trial->resumed || trial->sweep->spec->rules < 10
+        || !first_report_skips_a_step(report)) {
+        return;
+    }
+    self->skips_steps = first_report_is_comparable(report);
+    self->is_ahead = self->can_go_back;
+    if (self->is_ahead) {
+        helper_attempt_kill(&trial->process);
+    } else if (!self->skips_steps
+               && objective_keeps_best(&trial->sweep->spec->objective)) {
+        warn_user(trial, "was interrupted between a save and its report, so its curve "
+                         "may lack a step");
+    }
+}
+
+/* Before the report is passed on, since a crash may follow. */
+static void mark_report(struct trial_resume *self)
+{
+    AUTO_FREE char *path = mem_take(&self->unfinished_mark);
+    IGNORE_ERR(path != NULL && truncate(path, 1) != 0, "then its step is over");
+}
+
 bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points)
 {
     struct trial_resume *self = trial != NULL ? trial->resume : NULL;
-    if (self == NULL || !self->can_go_back || trial->has_objective) {
+    if (self == NULL) {
         return true;
     }
-    const char *metric = text_or(trial->sweep->spec->objective.metric, "");
-    size_t at = 0;
-    while (at < points->len && strcmp(points->points[at].name, metric) != 0) {
-        at++;
-    }
-    self->is_ahead |= at < points->len
-                      && first_report_skips_a_step((struct first_report){
-                          .step = points->points[at].step,
-                          .gap_step = trial->start.gap_step,
-                          .has_step = !metric_names_counted(trial->names, metric),
-                          .was_unfinished = self->saves.was_unfinished,
-                          .early_saves = self->early_saves });
-    if (self->is_ahead) {
-        helper_attempt_kill(&trial->process);
+    const struct objective *objective = &trial->sweep->spec->objective;
+    bool is_first = !trial->has_objective;
+    for (size_t i = 0; i < points->len && !self->is_ahead; i++) {
+        const struct agent_point *point = &points->points[i];
+        if (strcmp(point->name, text_or(objective->metric, "")) != 0) {
+            continue;
+        }
+        if (is_first) {
+            judge_first_report(trial, point);
+        }
+        is_first = false;
+        mark_report(self);
+        if (!self->is_ahead && objective_keeps_best(objective)) {
+            self->best_loss =
+                fmin(self->best_loss, objective_loss(objective, point->value));
+        }
     }
     return !self->is_ahead;
+}
+
+/* What the loop's thread has seen; never during a poll. */
+static void pass_reports(struct trial *trial)
+{
+    struct trial_resume *self = trial->resume;
+    self->saves.has_trained |= trial->has_objective;
+    self->saves.reports = trial_reports(trial);
+    self->saves.best_loss = self->best_loss;
+    self->saves.skips_steps |= self->skips_steps;
 }
 
 static void poll_trial(struct trial *trial)
@@ -285,8 +337,7 @@ static void poll_trial(struct trial *trial)
     }
     self->elapsed_ms = mono_diff_ms(clock_mono(), self->polled_at);
     self->polled_at = clock_mono();
-    self->saves.has_trained |= trial->has_objective;
-    self->saves.reports = trial_reports(trial);
+    pass_reports(trial);
     self->is_polling = true;
     trial->takings++;
     int rc = uv_queue_work(trial->agent->loop, &self->poll, poll_run, poll_done);
@@ -339,8 +390,7 @@ void trial_resume_exited(struct trial *trial)
 {
     struct trial_resume *self = trial->resume;
     self->has_started_over = has_started_over(trial);
-    self->saves.has_trained |= trial->has_objective;
-    self->saves.reports = trial_reports(trial);
+    pass_reports(trial);
     /* It had no step left, so the last one's report may be the missing one. */
     self->is_ahead |= self->can_go_back && !trial->has_objective && !trial->told
                       && end_of(trial) == SAVES_EXITED
@@ -394,12 +444,27 @@ void trial_resume_vacate(struct trial *trial)
     }
 }
 
+static void warn_of_lost_best(struct trial *trial)
+{
+    AUTO_FREE char *text = mem_printf(
+        "after resuming, trial %u saved a best model although it had not improved, so "
+        "that file "
+        "may not match its value; the program's checkpoint must include its best score",
+        run_of_number(trial->key.trial).trial);
+    trial_log_note(trial, text);
+    trial_set_tag(trial, TAG_FILES_DISCARDED, text);
+}
+
 void trial_resume_report(struct trial *trial)
 {
     const struct trial_resume *self = trial->resume;
     if (self->saves.was_cut) {
         artifacts_warn(trial,
                        STR_LIT("the attempt ended during a save, which is discarded"));
+    }
+    if (!self->saves.was_cut && end_of(trial) < SAVES_FAILED
+        && trial_saves_lost_best(&self->saves)) {
+        warn_of_lost_best(trial);
     }
     if (!self->is_settled || trial->restart != NULL) {
         return;
@@ -425,6 +490,7 @@ void trial_resume_destroy(struct trial_resume *self)
     if (self != NULL) {
         trial_saves_fini(&self->saves);
         mem_free(self->latest_path);
+        mem_free(self->unfinished_mark);
         mem_free(self);
     }
 }

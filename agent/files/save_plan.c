@@ -23,6 +23,8 @@
  * its files. Both take longer in a slower program: this part of one of its steps. */
 #define DELAY_STEP_PARTS 4
 #define DELAY_MS_MAX     3000
+/* A report from a file may be read this much later than the save that followed it. */
+#define REPORT_DELAY_MS 1000
 
 bool path_is_log(const char *path)
 {
@@ -62,6 +64,11 @@ struct save_summary save_summary_of(const struct trial_manifest *manifest)
         summary.digest += digest;
         summary.models +=
             file->size >= STAGED_BYTES_MIN || path_is_model(file->name) ? digest : 0;
+        summary.best_models +=
+            path_is_model(file->name)
+                    && strstr(text_base_name(file->name), "best") != NULL
+                ? digest
+                : 0;
         summary.is_writing |= file->is_open;
         summary.has_open_model |= file->is_open && path_is_model(file->name);
         summary.open_bytes += file->is_open ? file->size : 0;
@@ -196,6 +203,8 @@ void step_watch_step(struct step_watch *watch,
     bool has_reported = reports.count != watch->reports;
     bool is_saving = now.models != watch->models || now.has_open_model;
     if (has_reported) {
+        watch->is_unfinished &=
+            watch->early_saves > 0 && watch->since_save_ms >= REPORT_DELAY_MS;
         watch->since_report_ms = 0;
         watch->early_saves = 0;
     }
@@ -210,16 +219,23 @@ void step_watch_step(struct step_watch *watch,
         watch->is_unfinished = false;
     }
     watch->since_report_ms += has_reported ? 0 : elapsed_ms;
+    watch->since_save_ms = is_saving ? 0 : watch->since_save_ms + elapsed_ms;
     watch->reports = reports.count;
     watch->models = now.models;
     watch->is_saving = is_saving;
 }
 
+bool first_report_is_comparable(struct first_report report)
+{
+    return report.has_step && report.gap_step > 0;
+}
+
 /* Without steps to compare, a second save before one report shows it. */
 bool first_report_skips_a_step(struct first_report report)
 {
-    return report.has_step && report.gap_step > 0
+    return first_report_is_comparable(report)
                ? report.step == report.gap_step
+                     || (report.step > report.gap_step && report.was_unfinished)
                : report.was_unfinished && report.early_saves == 1;
 }
 

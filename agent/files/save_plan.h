@@ -14,8 +14,9 @@ bool path_is_model(const char *path);
 
 /* Of a manifest's files, without logs. */
 struct save_summary {
-    uint64_t digest; /* of names, sizes and times; 0: there are none */
-    uint64_t models; /* the same of large files and those named like a model */
+    uint64_t digest;      /* of names, sizes and times; 0: there are none */
+    uint64_t models;      /* the same of large files and those named like a model */
+    uint64_t best_models; /* … and of those with "best" in their names */
     bool is_writing, has_open_model;
     uint64_t open_bytes;
 };
@@ -66,7 +67,7 @@ int64_t save_delay_ms(struct reports reports);
 struct step_watch {
     uint64_t reports, models; /* as last seen */
     bool is_saving;
-    int64_t since_report_ms;
+    int64_t since_report_ms, since_save_ms;
     uint32_t early_saves; /* since the last report, and too late to belong to it */
     bool is_unfinished;   /* the files have one such save, and its step is not over */
 };
@@ -84,6 +85,8 @@ struct first_report {
     uint32_t early_saves;
 };
 
+/* The printed steps can show it. */
+bool first_report_is_comparable(struct first_report report);
 /* Whether the step of that save will never be reported. */
 bool first_report_skips_a_step(struct first_report report);
 

@@ -3,6 +3,7 @@
 #include "agent/files/trial_saves.h"
 
 #include <errno.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -19,6 +20,10 @@
 #define SAVE_PREFIX   "save-"
 #define MARKER_PREFIX "running-"
 #define WENT_BACK     "went-back"
+#define SKIPS         "skips"
+#define BEST          "best"
+/* Going back without end could keep a trial in short jobs from ever finishing. */
+#define WENT_BACK_MAX 3
 /* The first failure may have had another cause, so a lone snapshot is tried twice. */
 #define TRIES_MIN 2
 
@@ -28,6 +33,9 @@ void trial_saves_init(struct trial_saves *saves,
 {
     char *dir = mem_printf("%s" TRIAL_FILES_SUFFIX, checkpoint_dir);
     *saves = (struct trial_saves){ .dir = dir,
+                                   .best_loss = INFINITY,
+                                   .earlier_best_loss = INFINITY,
+                                   .stored_best_loss = INFINITY,
                                    .checkpoint_dir = mem_strdup(checkpoint_dir),
                                    .artifacts_dir = fsx_path_join(dir, "artifacts"),
                                    .project_top = fsx_path_join(dir, PLACED_COPY_NAME),
@@ -88,13 +96,6 @@ static void remove_between(struct trial_saves *saves, uint64_t after, uint64_t b
     }
 }
 
-static void set_mark(const char *path, bool is_set)
-{
-    IGNORE_ERR(is_set ? overlay_write(path, STR_LIT(""), NULL) != ERR_OK
-                      : unlink(path) != 0,
-               "a full disk ends the attempt anyway");
-}
-
 static char *unfinished_mark(const struct trial_saves *saves, uint64_t number)
 {
     AUTO_FREE char *path = snapshot_path(saves, number);
@@ -110,7 +111,25 @@ static bool is_unfinished(const struct trial_saves *saves, uint64_t number)
 static void mark_newest(const struct trial_saves *saves)
 {
     AUTO_FREE char *mark = unfinished_mark(saves, newest(saves));
-    set_mark(mark, saves->step.is_unfinished);
+    IGNORE_ERR(saves->step.is_unfinished
+                   ? overlay_write(mark, STR_LIT(""), NULL) != ERR_OK
+                   : unlink(mark) != 0,
+               "a full disk ends the attempt anyway");
+}
+
+char *trial_saves_unfinished_mark(const struct trial_saves *saves)
+{
+    return saves->step.is_unfinished && newest(saves) > saves->inherited
+               ? unfinished_mark(saves, newest(saves))
+               : NULL;
+}
+
+/* Its best model may have been about to follow. */
+static bool ended_after_report(const struct trial_saves *saves)
+{
+    AUTO_FREE char *mark = unfinished_mark(saves, newest(saves));
+    struct stat status;
+    return lstat(mark, &status) == 0 && status.st_size > 0;
 }
 
 static void drop_from(struct trial_saves *saves, uint64_t number)
@@ -119,14 +138,21 @@ static void drop_from(struct trial_saves *saves, uint64_t number)
     remove_between(saves, number > 0 ? number - 1 : 0, UINT64_MAX);
 }
 
-/* Going back again could keep a trial in short jobs from ever finishing. */
-static void set_went_back(struct trial_saves *saves, bool went_back)
+static enum err_code write_count(const struct trial_saves *saves,
+                                 const char *name,
+                                 size_t count,
+                                 struct err *err)
 {
-    AUTO_FREE char *path = fsx_path_join(saves->dir, WENT_BACK);
-    if (went_back != saves->went_back) {
-        set_mark(path, went_back);
-        saves->went_back = went_back;
-    }
+    AUTO_FREE char *path = fsx_path_join(saves->dir, name);
+    AUTO_FREE char *bytes = mem_alloc(count + 1);
+    return overlay_write(path, str_from_n(bytes, count), err);
+}
+
+static void set_went_back(struct trial_saves *saves, size_t count)
+{
+    IGNORE_ERR(count != saves->went_back && write_count(saves, WENT_BACK, count, NULL),
+               "a full disk ends the attempt anyway");
+    saves->went_back = count;
 }
 
 /* The oldest one stays, unless only the trial's start came before it. */
@@ -196,6 +222,9 @@ static void choose_snapshot(struct trial_saves *saves)
 
 static enum err_code roll_back(struct trial_saves *saves, struct err *err)
 {
+    AUTO_FREE char *best = fsx_path_join(saves->dir, BEST);
+    unlink(best); /* its step may be repeated, with another result */
+    saves->earlier_best_loss = INFINITY;
     choose_snapshot(saves);
     AUTO_DIR struct dir entries = dir_open(saves->checkpoint_dir);
     while (dir_next(&entries)) {
@@ -210,10 +239,18 @@ static enum err_code roll_back(struct trial_saves *saves, struct err *err)
 static enum err_code
 set_failures(struct trial_saves *saves, size_t count, struct err *err)
 {
-    AUTO_FREE char *path = fsx_path_join(saves->dir, TRIAL_FILES_MARK);
-    AUTO_FREE char *bytes = mem_alloc(count + 1);
     saves->failures = count;
-    return overlay_write(path, str_from_n(bytes, count), err);
+    return write_count(saves, TRIAL_FILES_MARK, count, err);
+}
+
+static enum err_code go_back(struct trial_saves *saves, uint64_t from, struct err *err)
+{
+    drop_from(saves, from);
+    drop_unfinished(saves);
+    set_went_back(saves, saves->went_back + 1);
+    return saves->skips_steps && write_count(saves, SKIPS, 0, err) != ERR_OK
+               ? err->code
+               : roll_back(saves, err);
 }
 
 /* ---- the attempt's files ---- */
@@ -286,14 +323,16 @@ static enum err_code keep_or_roll_back(struct trial_saves *saves,
     AUTO_FREE char *path = snapshot_path(saves, last);
     CLEANUP(trial_manifest_fini) struct trial_manifest listed = snapshot_list(path);
     struct save_summary now = save_summary_of(source.manifest);
-    saves->was_cut =
-        end == SAVES_PAUSED
-            ? now.has_open_model
-            : end != SAVES_EXITED
-                  && (now.is_writing || save_is_partial(&listed, source.manifest));
+    bool lacks_best =
+        ended_after_report(saves) && now.models == save_summary_of(&listed).models;
+    saves->was_cut = end == SAVES_PAUSED
+                         ? now.has_open_model
+                         : end != SAVES_EXITED
+                               && (now.is_writing || lacks_best
+                                   || save_is_partial(&listed, source.manifest));
     /* The cut save may be the step's best model, which follows its report. */
     if (saves->was_cut && saves->failures == 0
-        && (saves->has_earlier_reports || saves->reports.count > 0)) {
+        && (lacks_best || saves->has_earlier_reports || saves->reports.count > 0)) {
         drop_unfinished(saves);
     }
     if (saves->was_cut || saves->failures > 0) {
@@ -311,6 +350,14 @@ static enum err_code keep_or_roll_back(struct trial_saves *saves,
 }
 
 /* ---- before an attempt ---- */
+
+static void read_best_loss(struct trial_saves *saves, const char *path)
+{
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(sizeof(double));
+    if (fsx_read_file(path, &bytes, NULL) == ERR_OK && bytes.len == sizeof(double)) {
+        memcpy(&saves->earlier_best_loss, bytes.ptr, bytes.len);
+    }
+}
 
 /* Returns the path of an earlier attempt's marker (owned), or NULL. */
 static char *read_directory(struct trial_saves *saves)
@@ -331,8 +378,12 @@ static char *read_directory(struct trial_saves *saves)
             marker = mem_take(&path);
         } else if (str_eq_c(name, TRIAL_FILES_MARK) && lstat(path, &status) == 0) {
             saves->failures = (size_t)status.st_size;
+        } else if (str_eq_c(name, WENT_BACK) && lstat(path, &status) == 0) {
+            saves->went_back = (size_t)status.st_size;
+        } else if (str_eq_c(name, BEST)) {
+            read_best_loss(saves, path);
         }
-        saves->went_back |= str_eq_c(name, WENT_BACK);
+        saves->skips_steps |= str_eq_c(name, SKIPS);
     }
     if (saves->numbers.len > 0) {
         qsort(saves->numbers.ptr, saves->numbers.len, sizeof(uint64_t), compare_i64);
@@ -382,13 +433,19 @@ trial_saves_recover(struct trial_saves *saves, const char *pattern, struct err *
         || clear_place(saves->artifacts_dir, err) != ERR_OK) {
         return err->code;
     }
+    bool may_go_back = saves->failures == 0 && saves->went_back < WENT_BACK_MAX;
+    if (may_go_back && saves->skips_steps && saves->numbers.len > 1
+        && is_unfinished(saves, newest(saves))
+        && go_back(saves, newest(saves), err) != ERR_OK) {
+        return err->code;
+    }
     choose_snapshot(saves);
     AUTO_FREE char *path = snapshot_path(saves, saves->trusted);
     CLEANUP(trial_manifest_fini) struct trial_manifest listed = snapshot_list(path);
     const struct trial_file *latest = latest_checkpoint(&listed, pattern);
     saves->has_checkpoint = latest != NULL || save_summary_of(&listed).digest != 0;
     saves->was_unfinished = is_unfinished(saves, saves->trusted);
-    saves->can_go_back = saves->failures == 0 && !saves->went_back
+    saves->can_go_back = may_go_back
                          && (saves->numbers.len > 1
                              || (saves->was_unfinished && !saves->has_earlier_reports));
     if (latest != NULL) {
@@ -413,6 +470,8 @@ static enum err_code restore_files(struct trial_saves *saves, struct err *err)
     saves->watch.saved = saves->watch.seen.digest;
     saves->first_models = saves->watch.seen.models;
     saves->step.models = saves->first_models;
+    saves->first_best_models = saves->watch.seen.best_models;
+    saves->stored_best_loss = saves->earlier_best_loss;
     return ERR_OK;
 }
 
@@ -439,14 +498,38 @@ trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err)
 
 /* ---- during and after it ---- */
 
+static void store_best_loss(struct trial_saves *saves)
+{
+    if (saves->best_loss < saves->stored_best_loss) {
+        AUTO_FREE char *path = fsx_path_join(saves->dir, BEST);
+        saves->stored_best_loss = saves->best_loss;
+        IGNORE_ERR(
+            overlay_write(path,
+                          str_from_n((const char *)&saves->best_loss, sizeof(double)),
+                          NULL),
+            "only a warning needs it");
+    }
+}
+
+bool trial_saves_lost_best(const struct trial_saves *saves)
+{
+    return saves->first_best_models != 0 && saves->reports.count > 0
+           && saves->watch.seen.best_models != saves->first_best_models
+           && saves->best_loss > saves->earlier_best_loss;
+}
+
 /* The other snapshots were there in case that the program could not start. The one
  * before the trusted one is still needed if a report turns out to be missing. */
 static void note_training(struct trial_saves *saves, struct save_summary now)
 {
     saves->has_trained |= now.models != saves->first_models && !now.is_writing;
-    set_went_back(saves, saves->went_back && saves->reports.count == 0);
+    set_went_back(saves, saves->reports.count == 0 ? saves->went_back : 0);
+    store_best_loss(saves);
     if (saves->has_trained) {
-        remove_between(saves, 0, number_before(saves, saves->trusted));
+        uint64_t before = number_before(saves, saves->trusted);
+        remove_between(saves, 0,
+                       is_unfinished(saves, before) ? number_before(saves, before)
+                                                    : before);
         remove_between(saves, saves->trusted, saves->inherited + 1);
         IGNORE_ERR(saves->failures > 0 && set_failures(saves, 0, NULL),
                    "a missing file is 0 too");
@@ -503,10 +586,7 @@ settle_files(struct trial_saves *saves, enum saves_end end, struct err *err)
     saves->has_trained |= end == SAVES_EXITED;
     note_training(saves, saves->watch.seen);
     if (end == SAVES_DISCARDED || end == SAVES_AHEAD) {
-        drop_from(saves, end == SAVES_AHEAD ? saves->trusted : 0);
-        drop_unfinished(saves);
-        set_went_back(saves, end == SAVES_AHEAD);
-        return roll_back(saves, err);
+        return go_back(saves, end == SAVES_AHEAD ? saves->trusted : 0, err);
     }
     if (end == SAVES_FAILED && !saves->has_trained && saves->inherited > 0) {
         /* If it fails from scratch too, the files were not the cause. */

@@ -5,9 +5,11 @@
  *   project/, artifacts/   the running attempt's working copy and $WINNOW_ARTIFACTS
  *   running-ATTEMPT        says that those are newer than any snapshot
  *   save-N/                snapshots (snapshot.h), the newest with the highest number
- *   save-N/unfinished      says that the rest of its step had not been seen
- * (step_watch) went-back              a snapshot was dropped, and nothing was reported
- * since failures               one byte for each attempt in a row that could not start
+ *   save-N/unfinished      its step was not over; not empty after the step's report
+ *   skips                  the program's steps have shown that it skips such a step
+ *   went-back              one byte for each time since the last report
+ *   best                   the least loss that the trial has reported, as a double
+ *   failures               one byte for each attempt in a row that could not start
  *
  * A snapshot is removed only once the program has trained on from a later one, or from
  * scratch. Between attempts, the checkpoint directory matches the one to resume from.
@@ -31,7 +33,11 @@ struct trial_saves {
     uint64_t reports_at_snapshot; /* a later one confirms the newest snapshot */
     bool has_earlier_reports;     /* of earlier attempts; the caller sets it */
     bool was_unfinished;          /* the step of the snapshot to resume from */
-    bool went_back;
+    size_t went_back;             /* as the file */
+    bool skips_steps; /* as the file; the caller sets it before SAVES_AHEAD */
+    double best_loss, earlier_best_loss; /* the caller keeps the first current */
+    double stored_best_loss;
+    uint64_t first_best_models;
     bool can_go_back;      /* from that snapshot, with SAVES_AHEAD */
     uint64_t first_models; /* as in save_summary, when the attempt began */
     bool has_trained;    /* the attempt has reported its objective, or saved a model */
@@ -61,6 +67,10 @@ bool trial_saves_are_own(const struct trial_saves *saves);
 
 /* While the program runs: takes a snapshot if one is due. */
 void trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms);
+/* The path of the newest snapshot's mark, if its step is not over. Owned. */
+char *trial_saves_unfinished_mark(const struct trial_saves *saves) MUST_USE;
+/* Whether the attempt has written a best model, although an earlier one did better. */
+bool trial_saves_lost_best(const struct trial_saves *saves);
 /* Trusts the newest snapshot if a report has shown that it was not within a save. */
 void trial_saves_confirm(struct trial_saves *saves);
 

@@ -88,11 +88,14 @@ static void warn_of_skipped_step(const struct trial *trial, struct effects *effe
     if (own->any && last >= 0 && interval > 0 && own->first_step >= last + 2 * interval
         && objective_keeps_best(&spec->objective)
         && !joined_gap(joined, spec, false, &lost)) {
+        AUTO_FREE char *more =
+            mem_printf(" and the others before %lld", (long long)own->first_step);
         engine_warn(
             effects, trial->sweep->holder,
             mem_printf("trial %u was interrupted between a save and its report, "
-                       "so its curve lacks step %lld",
-                       run_of_number(trial->number).trial, (long long)last + interval));
+                       "so its curve lacks step %lld%s",
+                       run_of_number(trial->number).trial, (long long)last + interval,
+                       own->first_step > last + 2 * interval ? more : ""));
     }
 }
 

@@ -59,8 +59,10 @@ for epoch in range(state["epoch"] + 1, 7):
     if saves_first:
         save(last)
         await_snapshot()
+        time.sleep(2.5 * (is_slow and epoch == 2))
         hold(f"evaluation {epoch}")
     print(report.format(epoch, loss), flush=True)
+    hold(f"after report {epoch}")
     if loss < state["best"]:
         state["best"] = loss
         save("best.pt")
@@ -130,6 +132,7 @@ def signal_family(pid, number):
 
 
 def check_result(lab):
+    assert "winnow.files.discarded" not in lab.json("show", "s/0")["tags"]
     equal((lab.json("show", "s/0")["value"], curve(lab)), (3, CURVE))
     model = lab.winnow("artifacts", "s/best", "winnow-files/best.pt", "--to", "-").out
     equal(json.loads(model)["epoch"], 2)
@@ -186,6 +189,21 @@ def failure_between_two_files(lab):
     assert "stale" not in lab.winnow("artifacts", "s/best").out
 
 
+def failure_before_the_best_model(lab):
+    write_project(lab, "slowly before evaluating", "after report 2",
+                  run={"checkpoint": "auto", "retry": {"failed": 1}})
+    lab.winnow(*RUN)
+    equal("".join(lab.lines("trained")), "1223456")
+    check_result(lab)
+
+
+def forgotten_best_score(lab):
+    write_project(lab, "by itself", "epoch 4", "load = json.load\n"
+                  "json.load = lambda file: {**load(file), 'best': 99}")
+    start(lab).end()
+    assert "may not match its value" in " ".join(lab.winnow(*RUN).err.split())
+
+
 def pruning_waits_for_the_save(lab):
     write_project(lab, "by itself", "", stop={"pruner": "patience", "patience": 1}, run={})
     lab.write("p/train.py", """import time
@@ -213,7 +231,7 @@ main(interruption("by itself", "epoch 4", "stop", "123456"),
      interruption("slowly before evaluating", "best.pt 2", "crash", "1223456"),
      interruption("without steps", "evaluation 2", "stop", "1234?23456"),
      interruption("with an open log", "epoch 4", "stop", "123456"),
-     failure_between_two_files,
+     failure_between_two_files, failure_before_the_best_model, forgotten_best_score,
      interruption("never", "epoch 4", "stop", "12312.*123456",
                   "did not continue from its earlier files"),
      interruption("refuses", "epoch 4", "stop", "123123456", "starts without them"),

@@ -103,12 +103,13 @@ static const struct {
     const char *checks;
     bool is_unfinished;
 } step_rows[] = {
-    { "....S..", true },          { "....S..R", true }, /* its best model may follow */
-    { "....S..RSSSSSS", true },   { "....S..RSSSSSS.", false },
-    { "....S..R....", false },    { "....S..R......S", true },
+    { "....S..", true },          { "....S...R", true }, /* its best model may follow */
+    { "....S...RSSSSSS", true },  { "....S...RSSSSSS.", false },
+    { "....S...R....", false },   { "....S..R......S", true },
     { "....B", false },           { "....RS", false },
     { "....B......R.S.", false }, { "....S...S", false },
-    { "....R......SSSS.", true },
+    { "....R......SSSS.", true }, { "....S..RR", false },
+    { "....SR", false }, /* a report that was read late */
 };
 
 static void test_step_is_finished_by_its_report(void **state)
@@ -136,6 +137,8 @@ static void test_skipped_step(void **state)
     assert_true(first_report_skips_a_step(report));
     report = (struct first_report){ 4, 5, true, true, .early_saves = 1 };
     assert_false(first_report_skips_a_step(report));
+    report.step = 6; /* after two interruptions */
+    assert_true(first_report_skips_a_step(report));
     report.has_step = false;
     assert_true(first_report_skips_a_step(report));
     report.early_saves = 0; /* it evaluates after it has resumed */
