@@ -68,7 +68,7 @@ class Installed:
         self.by_module = {name.partition("-")[0].lower(): name for name in names if "-" in name
                           and name.endswith((".dist-info", ".egg-info"))}
         # Only these are ever opened: their modules have other names, or are elsewhere.
-        modules = {name.partition(".")[0].lower() for name in names}
+        modules = {name.partition(".")[0].lower() for name in names if not name.endswith(".pth")}
         self.unmatched = [info for name, info in self.by_module.items() if name not in modules]
         self.links = [name for name in names if name.endswith(".egg-link")]
         self.has_read_modules = False
