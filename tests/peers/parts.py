@@ -90,6 +90,7 @@ PARTS = {
     "wandb-model": model_part("wandb", f"{WANDB} scikit-learn"),
     "optuna-model": model_part("optuna", "optuna scikit-learn"),
     "yaml": sweep_part("yaml", "scikit-learn pyyaml"),
+    "uv": gate_part("uv", "managers.check", "uv"),
 
     "lightning": sweep_part("lightning", f"{LIGHTNING} rich tensorboard")._replace(gate=False),
     "hydra-plugin": Part("hydra-core", "hydra_plugin.check_all"),
@@ -107,6 +108,7 @@ PARTS = {
     "teams": Part("mlflow openssl", "mlflow_teams.check"),
 
     "apptainer": Part("apptainer", "in_a_pool.check_apptainer", environment="apptainer"),
+    "poetry": Part("poetry", "managers.check", ("poetry",), environment="poetry"),
     "exports": Part("pandas python-duckdb pyspark openjdk=17", "data_tools.check_exports",
                     environment="spark"),
     "r": Part("r-mlflow", "data_tools.check_r", environment="r"),
