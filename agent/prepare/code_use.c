@@ -147,7 +147,9 @@ void code_use_add_sweep(struct code_use *use,
 bool code_use_covers(const struct code_use *use, const char *path)
 {
     const char *name = text_base_name(path);
-    if (file_is_text_input(path)) {
+    /* Its dependencies count as libraries, but it may also define the command. */
+    bool is_manifest = strcmp(name, "pyproject.toml") == 0 && !use->has_unknown_start;
+    if (file_is_text_input(path) || is_manifest) {
         return has_words(&use->words, path, path + strlen(path));
     }
     const struct map_u64 *names = use->computes_names ? &use->words : &use->names;

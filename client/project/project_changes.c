@@ -210,6 +210,7 @@ static bool is_new_version(struct stored *stored,
     struct blob_hash now;
     struct err ignored = { 0 };
     if (file_role_of(path, false) != ROLE_CONFIG
+        || !code_use_covers(&stored->use, entry->path)
         || manifest_read_file(manifest, entry, &packaged, &ignored) != ERR_OK) {
         return code_use_covers(&stored->use, entry->path);
     }

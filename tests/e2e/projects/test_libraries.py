@@ -50,9 +50,11 @@ def upgrade(**keys):
         lab.write("p/train.py", "import boost, importlib.util\n"
                   "importlib.util.find_spec('probed')\nprint('value=%f' % boost.VERSION)\n")
         write_sweep(lab, lab.path("env/bin/python") + " train.py", **keys)
+        lab.write("p/pyproject.toml", "dependencies = []\n")
         lab.winnow(*RUN)
         equal(lab.json("show", "s/1")["libraries"], {"tree_boost": "2.0"})
         install(lab, site, "probed", "2.0")
+        lab.write("p/pyproject.toml", "dependencies = ['probed']\n")
         assert "comparable" not in continue_with(lab, 3)
         install(lab, site, "tree_boost", "3.0", module="boost")
         assert "(tree_boost 2.0 and 3.0)" in continue_with(lab, 4)
