@@ -151,7 +151,7 @@ class TrialFinder:
         parts = real.split("/")
         paths = ["/".join([self.project] + parts[start:])
                  for start in range(1, checkout.count("/") + 2)]
-        return next(filter(os.path.isfile, paths), None)
+        return next((path for path in paths if os.path.isfile(path)), None)
 
     def visit_source(self, spec):  # type: (Any) -> None
         origin = into_copy(spec.origin)

@@ -49,7 +49,7 @@ void file_status_apply(const char *package_dir)
     AUTO_FD int root = open(package_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     IGNORE_ERR(fsx_read_file(path, &text, NULL), "a package for this machine has none");
     struct str rest = str_from_n(strbuf_cstr(&text), text.len);
-    for (struct str entry; str_split_next(&rest, '\0', &entry);) {
+    for (struct str entry; root >= 0 && str_split_next(&rest, '\0', &entry);) {
         apply_entry(root, entry);
     }
 }

@@ -155,9 +155,10 @@ static bool read_call(struct call *call)
     char *const *words = call->words->items;
     AUTO_FREE char *start = fsx_path_join(call->top, call->dir);
     if (!read_options(call) || call->at == call->words->len
-        || strcmp(words[call->at++], "run") != 0) {
+        || strcmp(words[call->at], "run") != 0) {
         return false;
     }
+    call->at++;
     env_texts_add(&call->found.query, "run");
     if (!read_options(call) || call->at == call->words->len) {
         return false;

@@ -53,6 +53,15 @@ static char *describe(const struct managed_project *found)
     return strbuf_take(&text);
 }
 
+static void write_file(const char *top, const char *name, const char *text)
+{
+    AUTO_FREE char *path = fsx_path_join(top, name);
+    AUTO_FREE char *dir = mem_strndup(path, (size_t)(text_base_name(path) - path));
+    struct err err = { 0 };
+    assert_ok(fsx_mkdirs(dir, 0700, &err), &err);
+    assert_ok(fsx_write_atomic(path, text, strlen(text), 0600, &err), &err);
+}
+
 static void test_find(void **state)
 {
     UNUSED(state);
@@ -60,11 +69,7 @@ static void test_find(void **state)
     struct err err = { 0 };
     assert_non_null(mkdtemp(top));
     for (size_t i = 0; i < ARRAY_LEN(files); i++) {
-        AUTO_FREE char *path = fsx_path_join(top, files[i][0]);
-        AUTO_FREE char *dir = mem_strndup(path, (size_t)(text_base_name(path) - path));
-        assert_ok(fsx_mkdirs(dir, 0700, &err), &err);
-        assert_ok(fsx_write_atomic(path, files[i][1], strlen(files[i][1]), 0600, &err),
-                  &err);
+        write_file(top, files[i][0], files[i][1]);
     }
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
         CLEANUP(env_texts_fini) struct env_texts command = { 0 };
