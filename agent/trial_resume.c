@@ -58,6 +58,13 @@ static void warn_user(struct trial *trial, const char *what)
     artifacts_warn(trial, str_from(text));
 }
 
+static void warn_of_skipped_step(struct trial *trial)
+{
+    warn_user(
+        trial,
+        "was interrupted between a save and its report, so its curve may lack a step");
+}
+
 /* ---- the start ---- */
 
 static void recover_run(uv_work_t *work)
@@ -93,6 +100,9 @@ static void decide_start(struct trial *trial)
     if (saves->has_checkpoint && lacks_latest) {
         artifacts_warn(trial, STR_LIT("found no checkpoint among the trial's files; if "
                                       "it had saved one, name it in run.resume_from"));
+    }
+    if (trial->resumed && saves->was_unfinished && saves->skips_steps) {
+        warn_of_skipped_step(trial); /* it has gone back as far as it may */
     }
     trial->resume->is_fallback = saves->failures > 0;
     trial->resume->can_go_back =
@@ -277,8 +287,7 @@ static void judge_first_report(struct trial *trial, const struct agent_point *po
         helper_attempt_kill(&trial->process);
     } else if (!self->skips_steps
                && objective_keeps_best(&trial->sweep->spec->objective)) {
-        warn_user(trial, "was interrupted between a save and its report, so its curve "
-                         "may lack a step");
+        warn_of_skipped_step(trial);
     }
 }
 
@@ -396,7 +405,7 @@ void trial_resume_exited(struct trial *trial)
                       && end_of(trial) == SAVES_EXITED
                       && (self->saves.has_earlier_reports
                           || (self->saves.was_unfinished && self->early_saves == 0
-                              && trial->sweep->spec->objective.metric != NULL));
+                              && !trial->sweep->spec->no_objective));
 }
 
 bool trial_resume_save(struct trial *trial)
