@@ -76,7 +76,8 @@ void env_managed_locate(struct env_work *work)
     work->program = program_find(prep->preparer->host.path, found->manager->program);
     if (work->program == NULL
         || (work->original == NULL
-            && user_has_chosen(found->manager, prep->preparer->host.env))) {
+            && (found->needs_more
+                || user_has_chosen(found->manager, prep->preparer->host.env)))) {
         managed_project_fini(found);
     }
 }
@@ -126,8 +127,8 @@ managed_take(const struct env_work *work, struct environment *env, struct err *e
     AUTO_FREE char *list = mem_take(&env->list);
     AUTO_FREE char *dir = project_dir(work);
     enum err_code code = fsx_read_file(list, &output, err);
-    env_manager_add_variables(manager, strbuf_str(&output), work->entry.dir,
-                              &env->variables);
+    managed_project_add_variables(&work->managed, strbuf_str(&output), work->entry.dir,
+                                  &env->variables);
     if (manager->needs_link) {
         env->link_path = fsx_path_join(work->managed.dir, manager->directory);
         env->link_target = fsx_path_join(dir, manager->directory);

@@ -28,14 +28,15 @@ static const struct env_manager managers[] = {
           "-m --module --env-file -w --with --with-editable --with-requirements",
       .unmanaged = "-s --script --isolated --no-project --no-sync",
       .build = "UV_PROJECT_ENVIRONMENT=.venv", .chosen = "UV_NO_SYNC",
-      .no_sync = "UV_NO_SYNC=1", .selects = "UV_PROJECT_ENVIRONMENT" },
+      .no_sync = "UV_NO_SYNC=1", .selects = "UV_PROJECT_ENVIRONMENT",
+      .separate = "UV_PROJECT_ENVIRONMENT=.venv-trial" },
     { "poetry", "pyproject.toml", "poetry.lock", ".venv",
       .moving = "-C --directory -P --project",
       /* The first fails for a project that is no package. */
       .install = "\"$0\" install -n || \"$0\" install -n --no-root",
       .build = "POETRY_VIRTUALENVS_IN_PROJECT=true",
       .chosen = "VIRTUAL_ENV CONDA_DEFAULT_ENV POETRY_VIRTUALENVS_CREATE",
-      .selects = "VIRTUAL_ENV" },
+      .selects = "VIRTUAL_ENV", .separate = "POETRY_VIRTUALENVS_IN_PROJECT=false" },
     { "pixi", "pixi.toml pyproject.toml", "pixi.lock", ".pixi", .needs_link = true,
       .valued = "-e --environment --color --auth-file --concurrent-downloads "
                 "--concurrent-solves --pypi-keyring-provider",
@@ -154,8 +155,15 @@ static bool read_call(struct call *call)
 {
     char *const *words = call->words->items;
     AUTO_FREE char *start = fsx_path_join(call->top, call->dir);
-    if (!read_options(call) || call->at == call->words->len
-        || strcmp(words[call->at], "run") != 0) {
+    if (!read_options(call) || call->at == call->words->len) {
+        return false;
+    }
+    if (list_has("sync install", words[call->at])) {
+        call->found.installs = true;
+        env_texts_add(&call->found.query, "--version");
+        return find_manifest(call);
+    }
+    if (strcmp(words[call->at], "run") != 0) {
         return false;
     }
     call->at++;
@@ -182,29 +190,60 @@ static const struct env_manager *manager_named(const char *word)
     return NULL;
 }
 
-/* The first call that uses a project's environment. */
+/* Of the manager that the word at `at` names, if that call uses a project's
+ * environment. */
+static struct managed_project
+call_at(const char *top, const char *workdir, const struct env_texts *words, size_t at)
+{
+    struct call call = { words, at + 1, top, mem_strdup(""),
+                         .found.manager = manager_named(words->items[at]) };
+    move_to(&call, text_or(workdir, "."));
+    if (at >= 2 && strcmp(words->items[at - 2], "cd") == 0) {
+        move_to(&call, words->items[at - 1]);
+    }
+    bool is_found = read_call(&call);
+    call.found.dir = call.dir;
+    if (!is_found) {
+        managed_project_fini(&call.found);
+    }
+    return call.found;
+}
+
+static bool is_same_call(const struct managed_project *a,
+                         const struct managed_project *b)
+{
+    bool is_same = a->manager == b->manager && a->query.len == b->query.len
+                   && strcmp(a->dir, b->dir) == 0;
+    for (size_t i = 0; is_same && i < a->query.len; i++) {
+        is_same = strcmp(a->query.items[i], b->query.items[i]) == 0;
+    }
+    return is_same;
+}
+
+/* A call that installs, or else the one with most options, such as extras. */
 static struct managed_project
 find_call(const char *top, const char *workdir, const struct env_texts *words)
 {
-    for (size_t i = 0; i < words->len; i++) {
-        struct call call = { words, i + 1, top,
-                             .found.manager = manager_named(words->items[i]) };
-        if (call.found.manager == NULL) {
+    struct managed_project chosen = { .manager = NULL };
+    bool has_others = false;
+    for (size_t i = 0; i < words->len && !chosen.installs; i++) {
+        if (manager_named(words->items[i]) == NULL) {
             continue;
         }
-        call.dir = mem_strdup("");
-        move_to(&call, text_or(workdir, "."));
-        if (i >= 2 && strcmp(words->items[i - 2], "cd") == 0) {
-            move_to(&call, words->items[i - 1]);
+        struct managed_project next = call_at(top, workdir, words, i);
+        has_others |=
+            next.manager == NULL
+                ? i + 1 < words->len && strcmp(words->items[i + 1], "run") == 0
+                : chosen.manager != NULL && !is_same_call(&chosen, &next);
+        if (next.query.len > chosen.query.len || next.installs) {
+            managed_project_fini(&chosen);
+            chosen = next;
+        } else {
+            managed_project_fini(&next);
         }
-        bool is_found = read_call(&call);
-        call.found.dir = call.dir;
-        if (is_found) {
-            return call.found;
-        }
-        managed_project_fini(&call.found);
     }
-    return (struct managed_project){ .manager = NULL };
+    chosen.needs_more = has_others || chosen.installs;
+    return chosen;
 }
 
 /* ---- commands ---- */
@@ -305,13 +344,14 @@ static char *find_prefix(struct str output, const char *base)
     return NULL;
 }
 
-void env_manager_add_variables(const struct env_manager *manager,
-                               struct str output,
-                               const char *base,
-                               struct env_texts *out)
+void managed_project_add_variables(const struct managed_project *project,
+                                   struct str output,
+                                   const char *base,
+                                   struct env_texts *out)
 {
-    AUTO_FREE char *prefix = find_prefix(output, base);
-    env_manager_add_list(manager->no_sync, out);
+    const struct env_manager *manager = project->manager;
+    AUTO_FREE char *prefix = project->installs ? NULL : find_prefix(output, base);
+    env_manager_add_list(project->installs ? manager->separate : manager->no_sync, out);
     if (prefix != NULL && manager->selects != NULL) {
         AUTO_FREE char *entry = mem_printf("%s=%s%s", manager->selects, prefix,
                                            text_or(manager->suffix, ""));

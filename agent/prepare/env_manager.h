@@ -29,6 +29,8 @@ struct env_manager {
     const char *no_sync; /* NAME=VALUE, so that `run` changes nothing */
     const char *selects; /* a variable for the environment; may be NULL */
     const char *suffix;  /* of its value, after the environment's path */
+    const char
+        *separate; /* NAME=VALUE, so that a copy is installed elsewhere than there */
 };
 
 /* A command's use of a manager. Zeroed: none. */
@@ -36,6 +38,8 @@ struct managed_project {
     const struct env_manager *manager;
     char *dir;              /* with the manifest; starts at the top, which is "" */
     struct env_texts query; /* arguments, with which it prints the PATH of a command */
+    bool installs;   /* the command itself does, as with `uv sync`; the query is idle */
+    bool needs_more; /* than the query installs, or may */
 };
 
 /* Looks in the command, and in the shell scripts or the Makefile that it names.
@@ -55,10 +59,10 @@ bool script_may_have_metadata(const char *path);
 void env_manager_add_list(const char *list, struct env_texts *out);
 /* Adds what a copy's commands need, from the output of the query. `base` is the place
  * of relative paths there. */
-void env_manager_add_variables(const struct env_manager *manager,
-                               struct str output,
-                               const char *base,
-                               struct env_texts *out);
+void managed_project_add_variables(const struct managed_project *project,
+                                   struct str output,
+                                   const char *base,
+                                   struct env_texts *out);
 /* For a command whose use of a manager is unknown: keeps each from installing the copy
  * into an environment of this directory of the user's. */
 void env_managers_protect(const char *dir, struct env_texts *out);

@@ -70,8 +70,8 @@ static void prepare_manager(struct probe_copy *copy, const struct program *progr
         const struct command query = { argv.ptr,
                                        .timeout_ms = ENV_TIME_LIMIT_MS_DEFAULT };
         if (command_run(&query, &output, NULL) == ERR_OK) {
-            env_manager_add_variables(found.manager, strbuf_str(&output), dir,
-                                      &copy->manager_variables);
+            managed_project_add_variables(&found, strbuf_str(&output), dir,
+                                          &copy->manager_variables);
         }
     }
     env_managers_protect(copy->here, &copy->manager_variables);

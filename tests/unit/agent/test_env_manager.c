@@ -30,6 +30,9 @@ static const struct {
     { NULL, "poetry -C ml/ run python x.py", "poetry 'ml' run" },
     { NULL, "pixi run -m gpu/pixi.toml -e cuda train", "pixi 'gpu' run -e cuda" },
     { NULL, "bash go.sh {lr}", "uv 'ml' run --extra gpu" },
+    { NULL, "uv run a.py ; uv run b.py", "uv '' run" },
+    { NULL, "uv run a.py ; uv run --extra gpu b.py", "uv '' run --extra gpu and more" },
+    { NULL, "uv run a.py ; uv sync", "uv '' installs" },
     { NULL, "make train", "pdm '' run" },
     { NULL, "uv run inline.py", "none" },
     { NULL, "uv run --no-sync train.py", "none" },
@@ -47,9 +50,12 @@ static char *describe(const struct managed_project *found)
         return mem_strdup("none");
     }
     strbuf_addf(&text, "%s '%s'", found->manager->program, found->dir);
-    for (size_t i = 0; strcmp(found->query.items[i], "printenv") != 0; i++) {
+    for (size_t i = 0; i + 2 < found->query.len; i++) {
         strbuf_addf(&text, " %s", found->query.items[i]);
     }
+    strbuf_adds(&text, found->installs     ? " installs"
+                       : found->needs_more ? " and more"
+                                           : "");
     return strbuf_take(&text);
 }
 
