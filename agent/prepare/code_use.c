@@ -153,10 +153,14 @@ bool code_use_covers(const struct code_use *use, const char *path)
         return has_words(&use->words, path, path + strlen(path));
     }
     const struct map_u64 *names = use->computes_names ? &use->words : &use->names;
-    /* A package may load all modules in its directory. */
+    /* A package may load all modules in its directory. No import names `src`. */
+    const char *source_dir = strstr(path, "src/");
+    bool is_below_source =
+        source_dir == path || (source_dir != NULL && source_dir[-1] == '/');
+    const char *package = is_below_source ? source_dir + strlen("src/") : path;
     return use->has_unknown_start || !file_is_script(path)
            || has_words(names, name, strrchr(name, '.'))
-           || (name != path && has_words(names, path, name));
+           || (name != package && has_words(names, package, name));
 }
 
 void code_use_fini(struct code_use *use)

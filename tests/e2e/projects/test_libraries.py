@@ -77,6 +77,16 @@ def edited_checkout(lab):
     assert "src/own/part.py')" in continue_with(lab, 4)
 
 
+def edited_source_layout(lab):
+    install_editable(lab, make_environment(lab), lab.path("p"))
+    lab.write("p/src/own/__init__.py", "VALUE = 1\n")
+    lab.write("p/train.py", "import own\nprint('value=%d' % own.VALUE)\n")
+    write_sweep(lab, lab.path("env/bin/python") + " train.py", project={"freeze": True})
+    lab.winnow(*RUN)
+    lab.write("p/src/own/__init__.py", "VALUE = 22\n")
+    assert "between runs ('src/own/__init__.py')" in continue_with(lab, 3)
+
+
 def git(lab, *words):
     return subprocess.run(["git", "-C", lab.path("p"), "-c", "user.name=a", "-c",
                            "user.email=a@example.org", *words],
@@ -132,4 +142,4 @@ def private_file_stays_here(lab):
 
 
 main(upgrade(), upgrade(project={"freeze": True}, run={"preload": True}), edited_checkout,
-     another_machine, private_file_stays_here)
+     edited_source_layout, another_machine, private_file_stays_here)
