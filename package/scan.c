@@ -133,6 +133,17 @@ static enum err_code read_target(struct scanner *s, struct scan_entry *entry)
     if (entry->target != NULL) {
         return ERR_OK;
     }
+    AUTO_FREE char *above =
+        mem_printf("%s/%.*s..", s->ignored.root,
+                   (int)(text_base_name(entry->path) - entry->path), entry->path);
+    if (leaves && !may_leave && s->filter != NULL && entry_is_environment(above)) {
+        return err_set(
+            s->err, ERR_INVALID,
+            "link '%s' belongs to an environment, which cannot be sent to other "
+            "machines; "
+            "start the command with 'uv run' or 'python', or set project.env",
+            show_path(entry->path).text);
+    }
     if (leaves && !may_leave) {
         return err_set(
             s->err, ERR_INVALID,

@@ -180,10 +180,13 @@ static bool read_call(struct call *call)
     return find_manifest(call);
 }
 
+/* Also by a variable of that name, as in `$(UV) run`. */
 static const struct env_manager *manager_named(const char *word)
 {
+    const char *name = text_base_name(word + strspn(word, "@${"));
     for (size_t i = 0; i < ARRAY_LEN(managers); i++) {
-        if (strcmp(text_base_name(word + (word[0] == '@')), managers[i].program) == 0) {
+        if (str_eq_nocase_c(str_from_n(name, strcspn(name, "}")),
+                            managers[i].program)) {
             return &managers[i];
         }
     }

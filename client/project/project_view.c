@@ -195,6 +195,7 @@ enum err_code project_copy(const struct where *where,
     }
     AUTO_FREE char *files = fsx_path_join(viewer.scratch, "files");
     enum err_code code = package_unpack(package, files, NULL, err);
-    static const char *const own[] = { ".winnow" };
+    static const char *const own[] = { PACKAGE_OWN_DIR };
+    file_status_apply(files);
     return code == ERR_OK ? fsx_copy_tree(files, dir, own, ARRAY_LEN(own), err) : code;
 }

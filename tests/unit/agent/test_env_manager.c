@@ -15,7 +15,7 @@ static const char *const files[][2] = {
     { "inline.py", "# /// script\n# ///\n" },
     { "usage.py", "\"\"\"uv run usage.py\"\"\"\n" },
     { "go.sh", "# poetry run x\ncd ml && uv run --extra gpu train.py \"$@\"\n" },
-    { "Makefile", "train:\n\t@pdm run python train.py\n" },
+    { "Makefile", "train:\n\t@$(PDM) run python train.py\n" },
 };
 
 /* `expected` has the manager, the project's directory, and the query's first words. */
