@@ -457,8 +457,8 @@ static void warn_of_lost_best(struct trial *trial)
 {
     AUTO_FREE char *text = mem_printf(
         "after resuming, trial %u saved a best model although it had not improved, so "
-        "that file "
-        "may not match its value; the program's checkpoint must include its best score",
+        "that file may not match its value; the program's checkpoint must include its "
+        "best score",
         run_of_number(trial->key.trial).trial);
     trial_log_note(trial, text);
     trial_set_tag(trial, TAG_FILES_DISCARDED, text);

@@ -91,9 +91,10 @@ class Sweep:
                               within=("env", "--default-signal=INT"))
 
     def start_interrupted(self, *options):
-        # A save counts as complete once writing has paused.
+        # A save counts as complete once writing has paused, which is seen later on NFS.
+        seconds = 8 if "PEER_DIRECTORY" in os.environ else 5 if self.promotes else 2
         return self.start("cut", *options, *PROMOTE * self.promotes, PEER_STOP=str(STOP_EPOCH),
-                          PEER_KILL=str(KILL_EPOCH), PEER_EPOCH_S="5" if self.promotes else "2")
+                          PEER_KILL=str(KILL_EPOCH), PEER_EPOCH_S=str(seconds))
 
     def wait_until(self, event, run):
         """Returns the process id of a trial."""
