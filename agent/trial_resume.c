@@ -401,8 +401,11 @@ void trial_resume_exited(struct trial *trial)
     self->has_started_over = has_started_over(trial);
     pass_reports(trial);
     /* It had no step left, so the last one's report may be the missing one. */
-    self->is_ahead |= self->can_go_back && !trial->has_objective && !trial->told
-                      && end_of(trial) == SAVES_EXITED
+    bool had_no_step =
+        !trial->has_objective && !trial->told && end_of(trial) == SAVES_EXITED;
+    self->saves.skips_steps |=
+        had_no_step && self->saves.has_earlier_reports && self->saves.was_unfinished;
+    self->is_ahead |= had_no_step && self->can_go_back
                       && (self->saves.has_earlier_reports
                           || (self->saves.was_unfinished && self->early_saves == 0
                               && !trial->sweep->spec->no_objective));

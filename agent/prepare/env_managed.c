@@ -129,7 +129,7 @@ managed_take(const struct env_work *work, struct environment *env, struct err *e
     enum err_code code = fsx_read_file(list, &output, err);
     managed_project_add_variables(&work->managed, strbuf_str(&output), work->entry.dir,
                                   &env->variables);
-    if (manager->needs_link) {
+    if (manager->needs_link || work->managed.installs) {
         env->link_path = fsx_path_join(work->managed.dir, manager->directory);
         env->link_target = fsx_path_join(dir, manager->directory);
     }

@@ -10,7 +10,9 @@
 #include "package/package.h"
 
 #define SCRIPT_BYTES_MAX ((size_t)1 << 20)
-#define SEPARATORS       " \t\r\\\"';&|()"
+/* Scripts may name each other, and themselves. */
+#define SCRIPTS_MAX 16
+#define SEPARATORS  " \t\r\\\"';&|()"
 
 static const struct env_manager managers[] = {
     { "uv", "pyproject.toml", "uv.lock", ".venv",
@@ -22,7 +24,7 @@ static const struct env_manager managers[] = {
           "--prerelease --exclude-newer --reinstall-package --refresh-package "
           "--link-mode -C --config-setting --no-build-isolation-package "
           "--no-build-package --no-binary-package --cache-dir --config-file "
-          "--color --allow-insecure-host --python-platform",
+          "--color --allow-insecure-host --python-platform --no-install-package",
       .moving = "--project --directory",
       .unrelated =
           "-m --module --env-file -w --with --with-editable --with-requirements",
@@ -151,6 +153,20 @@ static bool find_manifest(struct call *call)
     return found;
 }
 
+/* It is repeated where `run` would install too, since a script may then activate the
+ * result. */
+static bool read_install(struct call *call)
+{
+    struct env_texts *query = &call->found.query;
+    call->found.installs = true;
+    env_texts_add(query, call->words->items[call->at++]);
+    if (!read_options(call) || call->found.manager->install != NULL) {
+        env_texts_fini(query);
+        env_texts_add(query, "--version");
+    }
+    return find_manifest(call);
+}
+
 static bool read_call(struct call *call)
 {
     char *const *words = call->words->items;
@@ -159,9 +175,7 @@ static bool read_call(struct call *call)
         return false;
     }
     if (list_has("sync install", words[call->at])) {
-        call->found.installs = true;
-        env_texts_add(&call->found.query, "--version");
-        return find_manifest(call);
+        return read_install(call);
     }
     if (strcmp(words[call->at], "run") != 0) {
         return false;
@@ -264,15 +278,15 @@ static void add_shell_words(struct str text, struct env_texts *out)
     }
 }
 
-static void add_script_words(const char *dir, const char *word, struct env_texts *out)
+static bool add_script_words(const char *dir, const char *word, struct env_texts *out)
 {
     bool is_make = strcmp(word, "make") == 0;
     AUTO_FREE char *path = fsx_path_join(dir, is_make ? "Makefile" : word);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(SCRIPT_BYTES_MAX);
-    if ((is_make || str_ends(str_from(word), STR_LIT(".sh")))
-        && fsx_read_file(path, &text, NULL) == ERR_OK) {
-        add_shell_words(strbuf_str(&text), out);
-    }
+    bool is_read = (is_make || str_ends(str_from(word), STR_LIT(".sh")))
+                   && fsx_read_file(path, &text, NULL) == ERR_OK;
+    add_shell_words(strbuf_str(&text), out);
+    return is_read;
 }
 
 struct managed_project managed_project_find(const char *top,
@@ -288,8 +302,8 @@ struct managed_project managed_project_find(const char *top,
     for (size_t i = 0; i < command->len; i++) {
         add_shell_words(str_from(command->items[i]), &words);
     }
-    for (size_t i = 0, len = words.len; i < len; i++) {
-        add_script_words(dir, words.items[i], &words);
+    for (size_t i = 0, scripts = 0; i < words.len && scripts < SCRIPTS_MAX; i++) {
+        scripts += add_script_words(dir, words.items[i], &words) ? 1 : 0;
     }
     return find_call(top, workdir, &words);
 }

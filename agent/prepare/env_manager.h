@@ -38,7 +38,8 @@ struct managed_project {
     const struct env_manager *manager;
     char *dir;              /* with the manifest; starts at the top, which is "" */
     struct env_texts query; /* arguments, with which it prints the PATH of a command */
-    bool installs;   /* the command itself does, as with `uv sync`; the query is idle */
+    bool installs;   /* the command itself does, as with `uv sync`; the query prints
+                        nothing */
     bool needs_more; /* than the query installs, or may */
 };
 

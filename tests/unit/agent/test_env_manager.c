@@ -15,6 +15,7 @@ static const char *const files[][2] = {
     { "inline.py", "# /// script\n# ///\n" },
     { "usage.py", "\"\"\"uv run usage.py\"\"\"\n" },
     { "go.sh", "# poetry run x\ncd ml && uv run --extra gpu train.py \"$@\"\n" },
+    { "outer.sh", "echo usage: outer.sh\nbash go.sh\n" },
     { "Makefile", "train:\n\t@$(PDM) run python train.py\n" },
 };
 
@@ -33,6 +34,7 @@ static const struct {
     { NULL, "uv run a.py ; uv run b.py", "uv '' run" },
     { NULL, "uv run a.py ; uv run --extra gpu b.py", "uv '' run --extra gpu and more" },
     { NULL, "uv run a.py ; uv sync", "uv '' installs" },
+    { NULL, "./outer.sh", "uv 'ml' run --extra gpu" },
     { NULL, "make train", "pdm '' run" },
     { NULL, "uv run inline.py", "none" },
     { NULL, "uv run --no-sync train.py", "none" },
