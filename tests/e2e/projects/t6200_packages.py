@@ -39,7 +39,7 @@ def packed(lab, sweep="last"):
     """{name: content} of the package of a sweep."""
     with tarfile.open(fileobj=io.BytesIO(blob(lab, lab.json("show", sweep)["project"]))) as tar:
         return {entry.name: tar.extractfile(entry).read().decode() if entry.isfile() else None
-                for entry in tar}
+                for entry in tar if not entry.name.startswith(".winnow/")}
 
 
 def blobs(lab):
