@@ -24,13 +24,20 @@ def finished(lab, env=None):
     return [t["number"] for t in lab.json("trials", env=env) if t["state"] == "finished"]
 
 
+def await_files(lab, trials):
+    wait_for(f"{trials} results", lambda: len(finished(lab)) == trials)
+    for number in range(trials):
+        wait_for("a file", lambda: [file["state"] for file in lab.json("artifacts", f"s/{number}")]
+                 == ["here"])
+
+
 def goes_on(lab):
     """Also with the agent that the old coordinator had."""
     coordinator, endpoint = lab.coordinator()
     agent = lab.agent(endpoint, "a", "--slots", "2")
     held = f"until [ {{x}} -lt 9 -o -e {lab.path('go')} ]; do sleep 0.1; done; sleep"
     lab.winnow("submit", lab.write("s.yaml", SWEEP.replace("sleep", held)))
-    wait_for("some results", lambda: len(finished(lab)) >= 3)
+    await_files(lab, 8)  # a backup lacks those that are on their way
     copy = lab.path("copy")
     lab.winnow("backup", copy + "/")
     lab.write("go", "")
@@ -41,7 +48,7 @@ def goes_on(lab):
 
     lab.home = lab.env["WINNOW_HOME"] = copy
     lab.start("coordinator", "--listen", endpoint, "--http", "none")
-    wait_for("all", lambda: len(finished(lab)) == 12)
+    await_files(lab, 12)
     assert agent.alive()
     equal([t["attempts"] for t in lab.json("trials") if t["number"] in done], [1] * len(done))
     for number in range(12):
