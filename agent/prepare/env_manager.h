@@ -26,11 +26,10 @@ struct env_manager {
     const char *install; /* a shell command; NULL: `run` installs */
     const char *build;  /* NAME=VALUE, so that the environment is made in `directory` */
     const char *chosen; /* variables with which a user names another environment */
-    const char *no_sync; /* NAME=VALUE, so that `run` changes nothing */
-    const char *selects; /* a variable for the environment; may be NULL */
-    const char *suffix;  /* of its value, after the environment's path */
-    const char
-        *separate; /* NAME=VALUE, so that a copy is installed elsewhere than there */
+    const char *no_sync;  /* NAME=VALUE, so that `run` changes nothing */
+    const char *selects;  /* a variable for the environment; may be NULL */
+    const char *suffix;   /* of its value, after the environment's path */
+    const char *separate; /* NAME=VALUE, so that an install spares `directory` */
 };
 
 /* A command's use of a manager. Zeroed: none. */
@@ -38,9 +37,8 @@ struct managed_project {
     const struct env_manager *manager;
     char *dir;              /* with the manifest; starts at the top, which is "" */
     struct env_texts query; /* arguments, with which it prints the PATH of a command */
-    bool installs;   /* the command itself does, as with `uv sync`; the query prints
-                        nothing */
-    bool needs_more; /* than the query installs, or may */
+    bool installs;          /* as `uv sync` does; the query then prints no PATH */
+    bool needs_more;        /* the command may install more than the query does */
 };
 
 /* Looks in the command, and in the shell scripts or the Makefile that it names.
