@@ -16,25 +16,38 @@
 
 /* A work directory also holds a Unix socket, whose path has at most 107 bytes. */
 #define TMP_BYTES_MAX 48
+#define NAMES_MAX     100
 /* A directory is locked moments after it is created. */
 #define ABANDONED_AFTER_S 60
 /* Bytes 18 and 19 of a SQLite file; 1 means that it has no write-ahead log. */
 #define DB_VERSIONS_OFFSET 18
 
-/* Owned; NULL if `tmp` is not usable. Another user may have created the name first. */
-static char *private_dir_in(const char *tmp)
+static bool make_private_dir(const char *path)
 {
     struct stat status;
+    IGNORE_ERR(mkdir(path, 0700), "lstat tells");
+    return lstat(path, &status) == 0 && S_ISDIR(status.st_mode)
+           && status.st_uid == geteuid() && (status.st_mode & 022) == 0
+           && access(path, W_OK) == 0;
+}
+
+/* Owned; NULL if `tmp` is not usable. Someone else may have a name already: in rootless
+ * containers that share /tmp, every user has the id 0. */
+static char *private_dir_in(const char *tmp)
+{
     if (tmp == NULL || tmp[0] != '/' || strlen(tmp) > TMP_BYTES_MAX
         || network_fs_of(tmp) != NULL) {
         return NULL;
     }
-    AUTO_FREE char *path = mem_printf("%s/winnow-%ld", tmp, (long)geteuid());
-    IGNORE_ERR(mkdir(path, 0700), "lstat tells");
-    bool ours = lstat(path, &status) == 0 && S_ISDIR(status.st_mode)
-                && status.st_uid == geteuid() && (status.st_mode & 022) == 0
-                && access(path, W_OK) == 0;
-    return ours ? mem_take(&path) : NULL;
+    for (int i = 0; i < NAMES_MAX; i++) {
+        AUTO_FREE char *path =
+            i == 0 ? mem_printf("%s/winnow-%ld", tmp, (long)geteuid())
+                   : mem_printf("%s/winnow-%ld.%d", tmp, (long)geteuid(), i);
+        if (make_private_dir(path)) {
+            return mem_take(&path);
+        }
+    }
+    return NULL;
 }
 
 static enum err_code find_root(char **out, struct err *err)

@@ -343,6 +343,23 @@ static void test_a_short_segment_is_an_error(void **state)
     assert_non_null(strstr(err.msg, "ends early"));
 }
 
+static void test_a_taken_name_does_not_block_working_copies(void **state)
+{
+    UNUSED(state);
+    AUTO_TMPDIR struct tmpdir dir;
+    struct work_dir work = { .path = NULL };
+    struct err err = { 0 };
+    tmpdir_init(&dir);
+    AUTO_FREE char *taken = mem_printf("%s/winnow-%ld", dir.path, (long)geteuid());
+    AUTO_FREE char *next = mem_printf("%s.1/", taken);
+    assert_int_equal(symlink(".", taken), 0);
+    /* There is one thread. NOLINTNEXTLINE(concurrency-mt-unsafe) */
+    assert_int_equal(setenv("TMPDIR", dir.path, 1), 0);
+    expect(work_dir_create(&work, &err), ERR_OK);
+    assert_true(str_starts(str_from(work.path), str_from(next)));
+    work_dir_destroy(&work);
+}
+
 #define HOME_TEST(fn) cmocka_unit_test_setup_teardown(fn, make_home, remove_home)
 
 int main(void)
@@ -357,6 +374,7 @@ int main(void)
         HOME_TEST(test_large_transactions_and_checkpoints),
         HOME_TEST(test_a_replica_knows_that_it_is_outdated),
         HOME_TEST(test_a_short_segment_is_an_error),
+        TEST(test_a_taken_name_does_not_block_working_copies), /* last: sets TMPDIR */
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
