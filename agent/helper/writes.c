@@ -262,6 +262,17 @@ static bool needs_own_file(const char *real,
                : rest != NULL;
 }
 
+/* Truncating would have freed the file's pages for the new content. A snapshot must not
+ * keep them: they are slow to replace, and push the training data out of the cache. */
+static void release_pages(const char *real)
+{
+    int fd = sys_open(AT_FDCWD, real, O_RDONLY | O_CLOEXEC, 0);
+    if (fd >= 0) {
+        syscall(SYS_fadvise64, fd, 0L, 0L, POSIX_FADV_DONTNEED);
+        close(fd);
+    }
+}
+
 /* Returns whether the program now has a file of its own. Updates through a symbolic
  * link are meant to be shared, as those of a database are. */
 static NOINLINE bool
@@ -278,6 +289,9 @@ separate_link(int dir, const char *path, struct stat status, enum writes_action 
     if (!is_link || !is_copied_for_update(real, status.st_size)
         || !copy_beside(real, real, &status, buffer)) {
         return false;
+    }
+    if (truncates) {
+        release_pages(real);
     }
     sys_rename(buffer, real);
     return true;
