@@ -266,7 +266,10 @@ static void
 add_entry(struct planner *p, const char *path, const char *source, struct listing in)
 {
     struct copy_entry entry = { .parent = in.directory };
-    if (ignore_matches(NULL, path, true) /* .git, .winnow, __pycache__ */
+    bool is_installed = p->source->link_path != NULL && p->source->link_target == NULL
+                        && strcmp(path, p->source->link_path) == 0;
+    if (is_installed
+        || ignore_matches(NULL, path, true) /* .git, .winnow, __pycache__ */
         || lstat(source, &entry.status) != 0) {
         return;
     }
@@ -384,7 +387,7 @@ static enum err_code list_entries(struct planner *p, struct err *err)
         AUTO_FREE char *path = fsx_path_join(p->root, entry->path);
         add_unpackaged(p, entry->path, path, entry->kind == LEFT_OUT_LARGE);
     }
-    if (source->link_path != NULL) {
+    if (source->link_target != NULL) {
         add_unpackaged(p, source->link_path, source->link_target, false);
     }
     return list_pending(p, err);

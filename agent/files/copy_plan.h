@@ -9,10 +9,11 @@
 /* All borrowed. */
 struct copy_source {
     const struct sweep_spec *spec;
-    const char *package;                 /* unpacked; NULL: `directory` is copied */
-    const char *directory;               /* the user's */
-    const struct left_out *left_out;     /* what the package takes from there */
-    const char *link_path, *link_target; /* an environment that it lacks; NULL: none */
+    const char *package;             /* unpacked; NULL: `directory` is copied */
+    const char *directory;           /* the user's */
+    const struct left_out *left_out; /* what the package takes from there */
+    const char *link_path;           /* of an environment; NULL: none */
+    const char *link_target;         /* NULL: the trial installs its own there */
     const char *growing[2]; /* directories that winnow fills, which are never copied */
     const char
         *destination; /* a directory on the copy's file system; NULL: a local disk */

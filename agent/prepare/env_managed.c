@@ -131,7 +131,8 @@ managed_take(const struct env_work *work, struct environment *env, struct err *e
                                   &env->variables);
     if (manager->needs_link || work->managed.installs) {
         env->link_path = fsx_path_join(work->managed.dir, manager->directory);
-        env->link_target = fsx_path_join(dir, manager->directory);
+        env->link_target =
+            work->managed.installs ? NULL : fsx_path_join(dir, manager->directory);
     }
     return code;
 }

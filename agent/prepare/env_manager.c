@@ -30,15 +30,14 @@ static const struct env_manager managers[] = {
           "-m --module --env-file -w --with --with-editable --with-requirements",
       .unmanaged = "-s --script --isolated --no-project --no-sync",
       .build = "UV_PROJECT_ENVIRONMENT=.venv", .chosen = "UV_NO_SYNC",
-      .no_sync = "UV_NO_SYNC=1", .selects = "UV_PROJECT_ENVIRONMENT",
-      .separate = "UV_PROJECT_ENVIRONMENT=.venv-trial" },
+      .no_sync = "UV_NO_SYNC=1", .selects = "UV_PROJECT_ENVIRONMENT" },
     { "poetry", "pyproject.toml", "poetry.lock", ".venv",
       .moving = "-C --directory -P --project",
       /* The first fails for a project that is no package. */
       .install = "\"$0\" install -n || \"$0\" install -n --no-root",
       .build = "POETRY_VIRTUALENVS_IN_PROJECT=true",
       .chosen = "VIRTUAL_ENV CONDA_DEFAULT_ENV POETRY_VIRTUALENVS_CREATE",
-      .selects = "VIRTUAL_ENV", .separate = "POETRY_VIRTUALENVS_IN_PROJECT=false" },
+      .selects = "VIRTUAL_ENV" },
     { "pixi", "pixi.toml pyproject.toml", "pixi.lock", ".pixi", .needs_link = true,
       .valued = "-e --environment --color --auth-file --concurrent-downloads "
                 "--concurrent-solves --pypi-keyring-provider",
@@ -153,17 +152,14 @@ static bool find_manifest(struct call *call)
     return found;
 }
 
-/* It is repeated where `run` would install too, since a script may then activate the
- * result. */
+/* Each trial then installs for itself, so nothing is prepared. */
 static bool read_install(struct call *call)
 {
-    struct env_texts *query = &call->found.query;
     call->found.installs = true;
-    env_texts_add(query, call->words->items[call->at++]);
-    if (!read_options(call) || call->found.manager->install != NULL) {
-        env_texts_fini(query);
-        env_texts_add(query, "--version");
-    }
+    call->at++;
+    IGNORE_ERR(read_options(call), "only those that move it matter");
+    env_texts_fini(&call->found.query);
+    env_texts_add(&call->found.query, "--version");
     return find_manifest(call);
 }
 
@@ -368,7 +364,7 @@ void managed_project_add_variables(const struct managed_project *project,
 {
     const struct env_manager *manager = project->manager;
     AUTO_FREE char *prefix = project->installs ? NULL : find_prefix(output, base);
-    env_manager_add_list(project->installs ? manager->separate : manager->no_sync, out);
+    env_manager_add_list(project->installs ? manager->build : manager->no_sync, out);
     if (prefix != NULL && manager->selects != NULL) {
         AUTO_FREE char *entry = mem_printf("%s=%s%s", manager->selects, prefix,
                                            text_or(manager->suffix, ""));

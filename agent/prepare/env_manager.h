@@ -26,10 +26,9 @@ struct env_manager {
     const char *install; /* a shell command; NULL: `run` installs */
     const char *build;  /* NAME=VALUE, so that the environment is made in `directory` */
     const char *chosen; /* variables with which a user names another environment */
-    const char *no_sync;  /* NAME=VALUE, so that `run` changes nothing */
-    const char *selects;  /* a variable for the environment; may be NULL */
-    const char *suffix;   /* of its value, after the environment's path */
-    const char *separate; /* NAME=VALUE, so that an install spares `directory` */
+    const char *no_sync; /* NAME=VALUE, so that `run` changes nothing */
+    const char *selects; /* a variable for the environment; may be NULL */
+    const char *suffix;  /* of its value, after the environment's path */
 };
 
 /* A command's use of a manager. Zeroed: none. */

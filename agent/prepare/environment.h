@@ -43,7 +43,7 @@ struct environment {
     struct env_texts variables;    /* of conda packages, the image or the manager */
     struct cache_entry entry;      /* holds it */
     bool has_project_copy;         /* editable installs lead to ENV_PROJECT_NAME */
-    char *link_path, *link_target; /* that working copies need; NULL: none */
+    char *link_path, *link_target; /* as in copy_source */
     /* Containers: */
     char *program; /* of the engine's client */
     bool podman;   /* the engine, whatever the name of its client */

@@ -17,6 +17,7 @@ struct probe_copy {
     char *temporary;      /* holds the copy */
     char *work;           /* stands for `here` */
     char *backup;
+    char *installed; /* the environment that the command makes; NULL: none */
     struct ancestors ancestors;
     VEC(char *) variables;
     struct env_texts manager_variables;
@@ -35,6 +36,7 @@ static void probe_copy_fini(struct probe_copy *copy)
     mem_free(copy->temporary);
     mem_free(copy->work);
     mem_free(copy->backup);
+    mem_free(copy->installed);
 }
 
 enum err_code try_directory_create(char **dir_out, struct err *err)
@@ -55,6 +57,9 @@ static void prepare_manager(struct probe_copy *copy, const struct program *progr
     CLEANUP(managed_project_fini)
     struct managed_project found =
         managed_project_find(copy->project, program->workdir, &words);
+    if (found.installs) {
+        copy->installed = fsx_path_join(found.dir, found.manager->directory);
+    }
     if (found.manager != NULL) {
         AUTO_FREE char *dir = fsx_path_join(copy->project, found.dir);
         AUTO_VEC VEC(const char *) argv = { 0 };
@@ -91,6 +96,7 @@ make_copy(struct probe_copy *copy, const struct program *program, struct err *er
                                                       unconst(program->workdir) } };
     const struct copy_source source = { .spec = &spec,
                                         .directory = copy->project,
+                                        .link_path = copy->installed,
                                         .growing = { copy->temporary } };
     CLEANUP(copy_plan_fini) struct copy_plan plan = { .entries = { 0 } };
     AUTO_FREE char *top = fsx_path_join(copy->temporary, "copy");

@@ -44,6 +44,12 @@ def shell(lab, line):
                           stdout=subprocess.PIPE, text=True).stdout
 
 
+def run_init(lab, *words):
+    init = lab.start("init", "--run", "--trials", "3", "--slots", "2", "--http", "none",
+                     *words, "--lr", "1e-4..1e-2", within=("env", "-C", lab.path("p")))
+    equal(init.wait(), 0, init.err())
+
+
 def check_sweep(lab, expected):
     equal([int(trial.get("value", 0)) for trial in lab.json("trials", "last")], [expected] * 3,
           lab.winnow("logs", "last/0").out)
@@ -67,12 +73,15 @@ def check(lab, manager):
         write_wheel(lab, version)
         lab.write("p/pyproject.toml", manifest.format(version))
         shell(lab, line)
-    init = lab.start("init", "--run", "--trials", "3", "--slots", "2", "--http", "none",
-                     *command.split(), "--lr", "1e-4..1e-2", within=("env", "-C", lab.path("p")))
-    equal(init.wait(), 0, init.err())
+    run_init(lab, *command.split())
     own = check_sweep(lab, 120)
     assert "val_loss=120." in shell(lab, command)
     equal(lab.lines("prefixes")[-1], own, "the user's environment")
+
+    lab.write("p/run.sh", f'set -e\n{install}\n{command} "$@"\n')
+    run_init(lab, "-o", "installs.yaml", "sh", "run.sh")
+    assert own not in lab.lines("prefixes")[-3:], "a trial installed into the user's environment"
+    assert "val_loss=120." in shell(lab, f"{own}/bin/python train.py")
 
     _, endpoint = lab.coordinator()
     lab.winnow("submit", "p/sweep.yaml", "--new")
