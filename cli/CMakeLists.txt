@@ -14,7 +14,7 @@ target_compile_definitions(cli PRIVATE
   WINNOW_SODIUM_VERSION="${sodium_VERSION}")
 # Window sizes are not in POSIX.
 set_source_files_properties(term/pager.c PROPERTIES COMPILE_DEFINITIONS _DEFAULT_SOURCE)
-target_link_libraries(cli PUBLIC agent_join chaos launch ask_tell base base_sys core samplers pruners store mlflow_transfer mlflow_registry postgres proto project agent
+target_link_libraries(cli PUBLIC agent_join tunnel chaos launch ask_tell base base_sys core samplers pruners store mlflow_transfer mlflow_registry postgres proto project agent
   figure store_verify coordinator client points doctor plan reports ui local_cluster start serving_image serving_server serving_importance workflow
   $<TARGET_PROPERTY:PkgConfig::ncurses,INTERFACE_LINK_LIBRARIES>)
 # Its flags switch on more of the C library than the rest is written for.

@@ -33,6 +33,10 @@ target_link_libraries(local_cluster PUBLIC client agent launch PRIVATE samplers 
 add_module(start start)
 target_link_libraries(start PUBLIC local_cluster project)
 
+# Carries an agent's connection through ssh or kubectl.
+add_module(tunnel tunnel)
+target_link_libraries(tunnel PUBLIC base_sys)
+
 # Creates join tokens, and joins a coordinator with one.
 add_module(agent_join join)
 target_link_libraries(agent_join PUBLIC agent client)
