@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "agent/helper/stale_copies.h"
+#include "agent/host_dir.h"
 #include "agent/identity.h"
 #include "agent/internal.h"
 #include "agent/prepare/fetch.h"
@@ -191,6 +192,7 @@ static void on_sweep(struct agent *agent, const struct codec_message *message)
     struct sweep_file *file = sweep_file_create(&said, agent->samplers, agent->pruners);
     sweep_file_unref(
         map_u64_set(&agent->sweeps, sweep_file_key(file->sweep, file->revision), file));
+    host_dir_note_sweep(agent->work_dir, file->sweep_id);
     if (file->error != NULL) {
         log_warn("sweep.unusable", "sweep=%u reason=\"%s\"", file->sweep, file->error);
     }
@@ -405,6 +407,7 @@ void agent_status(const struct agent *agent, struct agent_status *status_out)
         .running = counts.occupied,
         .held = counts.held,
         .files = counts.blobs,
+        .is_uploading = counts.is_uploading,
         .lease_ms = counts.lease_ms,
         .ready = counts.ready
     };
@@ -577,6 +580,7 @@ static enum err_code resources_settle(struct agent *agent,
 {
     struct resources_system here = { .root = NULL };
     resources_find(&here, &agent->resources);
+    host_dir_take_share(&agent->resources);
     enum err_code code = resources_override(&agent->resources, &config->resources, err);
     if (code == ERR_OK) {
         code = nodes_find(config->nodes, &agent->nodes, err);

@@ -154,6 +154,7 @@ struct agent_status {
     size_t running;      /* attempts whose program is starting or runs */
     size_t held;         /* all attempts not yet forgotten */
     size_t files;        /* that the coordinator does not have yet */
+    bool is_uploading;   /* some of those, now or once it is connected */
     int64_t lease_ms;    /* silence after which the coordinator gives it up */
     bool ready;          /* the coordinator said welcome */
 };

@@ -111,13 +111,15 @@ struct trial {
     uv_work_t copy; /* of the project, or a check after its exit, while `copying` */
     struct err copy_err;
     bool copying;
-    char *checkpoint_dir;        /* NULL: it has none */
-    struct trial_resume *resume; /* the same; until its process has ended */
-    struct trial_stop *stop;     /* NULL: no TERM has had to wait */
-    bool is_in_home;             /* as in rec_started */
-    bool has_saved;              /* it has changed its checkpoint */
-    bool preempted;              /* its job was, when its program exited */
-    bool resumed;                /* it was given files of an earlier attempt */
+    char *checkpoint_dir;           /* NULL: it has none */
+    struct trial_resume *resume;    /* the same; until its process has ended */
+    struct save_download *download; /* before its start; NULL: none */
+    struct save_upload *upload;     /* NULL: other agents see its files */
+    struct trial_stop *stop;        /* NULL: no TERM has had to wait */
+    bool is_in_home;                /* as in rec_started */
+    bool has_saved;                 /* it has changed its checkpoint */
+    bool preempted;                 /* its job was, when its program exited */
+    bool resumed;                   /* it was given files of an earlier attempt */
     bool waiting; /* for the programs of an earlier agent process to end */
     struct agent_fx_start start; /* how it was or is to be started */
     bool stopping;               /* TERM or KILL was asked for */

@@ -22,7 +22,7 @@
 struct attempt_files {
     struct trial *trial;
     bool is_complete; /* a full disk may have truncated its files */
-    bool keeps_project, checks_code;
+    bool keeps_project, checks_code, will_resume;
     char *checkpoint; /* the directory, if it is kept; else NULL */
     struct trial_manifest manifest;
     struct trial_writes writes;
@@ -180,6 +180,7 @@ struct attempt_files *attempt_files_create(struct trial *trial)
         .is_complete = !trial->no_space,
         .keeps_project = observer == NULL && trial->project != NULL
                          && trial->sweep->keeps_work_files && !will_resume(trial),
+        .will_resume = will_resume(trial),
         .checks_code = trial->code.needs_check,
     };
     if (observer == NULL && keeps_checkpoint(trial)) {
@@ -256,6 +257,9 @@ void attempt_files_take(struct attempt_files *files, struct capture *capture)
     struct trial *trial = files->trial;
     if (trial->resume == NULL || trial_resume_save(trial)) {
         take_files(files, capture);
+    }
+    if (trial->upload != NULL && files->will_resume) {
+        trial_resume_capture_save(trial, capture);
     }
     if (trial->resume != NULL) {
         trial_resume_vacate(trial);

@@ -16,6 +16,7 @@
 
 #include "agent/agent_internal.h"
 #include "agent/files/save_plan.h"
+#include "agent/host_dir.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -37,7 +38,7 @@
 
 static char *local_root(const struct agent *agent)
 {
-    return fsx_path_join(agent->work_dir, CHECKPOINTS_NAME);
+    return fsx_path_join(text_or(host_dir(), agent->work_dir), CHECKPOINTS_NAME);
 }
 
 /* A pool's jobs may share only the directory of the access file. NULL: this agent
@@ -172,6 +173,7 @@ enum err_code checkpoint_take(struct agent *agent,
         }
     }
     enum err_code code = fsx_mkdirs(dir, shared ? 0777 : 0700, err);
+    code = code == ERR_OK && !shared ? host_dir_claim(agent->work_dir, dir, err) : code;
     if (code != ERR_OK) {
         err_wrap(err, "checkpoint folder");
         return code;
@@ -247,6 +249,9 @@ static void drop(struct agent *agent,
     AUTO_FREE char *dir = trial_dir(root, sweep_id->hex, trial);
     struct run_id run_id = run_id_of_trial(sweep_id, trial);
     AUTO_FREE char *spared = spared_path(dir);
+    if (!shared && !host_dir_release(agent->work_dir, dir)) {
+        return;
+    }
     checkpoint_save_state(dir, NULL);
     remove_files(agent, root, dir, run_id.hex);
     bool is_removed = !fsx_exists(spared) && remove_dir(agent, root, dir, run_id.hex);

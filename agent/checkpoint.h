@@ -27,9 +27,10 @@ struct sweep_file;
 /* Makes the trial's folder if need be, empties it if `fresh`. The sweep has
  * checkpoints. */
 struct checkpoint {
-    char *dir;       /* absolute, mem_free */
-    bool is_used;    /* an earlier attempt may have left something */
-    bool is_in_home; /* as in rec_started */
+    char *dir;        /* absolute, mem_free */
+    bool is_used;     /* an earlier attempt may have left something */
+    bool is_rejected; /* it was emptied, because the inputs have changed */
+    bool is_in_home;  /* as in rec_started */
 };
 enum err_code checkpoint_take(struct agent *agent,
                               const struct sweep_file *sweep,

@@ -218,6 +218,7 @@ void trial_inputs_destroy(struct trial_inputs *inputs);
 struct reports;
 struct save_summary;
 struct trial_resume;
+struct capture;
 
 /* Sets `resume`, `resumed` and `checkpoint_dir`, or else `copy_err`. Then calls `done`,
  * perhaps immediately, unless the trial was abandoned. */
@@ -247,6 +248,39 @@ void trial_resume_vacate(struct trial *trial);
 void trial_resume_report(struct trial *trial);
 /* NULL allowed. */
 void trial_resume_destroy(struct trial_resume *self);
+/* After trial_resume_save, for an agent that is leaving; on the thread pool. */
+void trial_resume_capture_save(struct trial *trial, struct capture *capture);
+
+/* ---- save_upload.c and save_download.c: move a save between machines. */
+
+struct save_upload;
+struct snapshot_choice;
+
+/* Free it with mem_free. */
+struct save_upload *save_upload_create(struct trial *trial) MUST_USE;
+/* Call it regularly, with the time since the last call. */
+bool save_upload_is_due(struct save_upload *self, int64_t elapsed_ms);
+/* Takes the choice. Does nothing for one that was sent already. */
+void save_upload_start(struct save_upload *self, struct snapshot_choice choice);
+/* The number of the snapshot that it is reading; 0: none. */
+uint64_t save_upload_snapshot(const struct save_upload *self);
+void save_upload_cancel(struct save_upload *self);
+/* The same as part of another capture. Blocking. */
+void save_upload_capture(const struct save_upload *self,
+                         const struct snapshot_choice *choice,
+                         struct capture *capture);
+
+struct save_download;
+
+/* `archive` is NULL if there is none, the attempt was stopped, or after an error. */
+typedef void (*save_download_fn)(struct trial *trial,
+                                 const char *archive,
+                                 const struct err *err);
+/* Sets trial->download. The archive is put below `dir`. */
+void save_download_start(struct trial *trial, const char *dir, save_download_fn done);
+/* Call it regularly until `done`. */
+void save_download_poll(struct save_download *self);
+void save_download_destroy(struct save_download *self);
 
 /* ---- trial_stop.c */
 

@@ -49,6 +49,8 @@ static void process_close(struct trial *trial)
     trial_launch_fini(&trial->launch);
     trial_code_fini(&trial->code);
     trial_resume_destroy(mem_take(&trial->resume));
+    save_download_destroy(mem_take(&trial->download));
+    mem_free(mem_take(&trial->upload));
     mem_free(mem_take(&trial->stop));
     trial_data_destroy(mem_take(&trial->data));
     trial_inputs_destroy(mem_take(&trial->inputs));
@@ -222,6 +224,9 @@ static void on_over(void *ctx)
     struct trial *trial = ctx;
     name_release(trial);
     trial->gone = true;
+    if (trial->upload != NULL) {
+        save_upload_cancel(trial->upload);
+    }
     trial->restart = trial_preload_restart_cause(trial);
     trial->spoiled = work_dir_spoils_end(trial);
     trial->no_space = !trial->spoiled && work_dir_was_full(trial);

@@ -132,6 +132,7 @@ enum err_code trial_data_take_checkpoint(struct trial *trial,
         return code;
     }
     mem_free(mem_take(&out->dir));
+    out->is_rejected = true;
     return checkpoint_take(trial->agent, trial->sweep, trial->key, true, out, err);
 }
 

@@ -29,6 +29,10 @@ struct trial_resume {
     struct trial_saves saves; /* belongs to the thread pool while `is_polling` */
     void (*on_open)(struct trial *trial);
     char *latest_path;
+    char *archive; /* from another machine, until it is unpacked; NULL: none */
+    bool is_imported, has_stale_paths;
+    bool wants_choice;                       /* the running poll is to set … */
+    struct snapshot_choice choice;           /* … this */
     uint64_t first_digest, first_top_digest; /* of the checkpoint directory */
     bool uses_checkpoint_dir;                /* it had entries at the start */
     bool is_fallback; /* the attempts before it could not start */
@@ -67,10 +71,31 @@ static void warn_of_skipped_step(struct trial *trial)
 
 /* ---- the start ---- */
 
+static char *download_dir(const struct trial_resume *self)
+{
+    return mem_printf("%s/download-%s", depot_new_dir(self->trial->agent->depot),
+                      self->trial->name);
+}
+
+static enum err_code import_archive(struct trial_resume *self, struct err *err)
+{
+    AUTO_FREE char *path = mem_take(&self->archive);
+    AUTO_FREE char *dir = download_dir(self);
+    struct save_archive archive = { .path = path };
+    enum err_code code = trial_saves_import(&self->saves, &archive, err);
+    IGNORE_ERR(fsx_remove_tree(dir, NULL), "the next agent removes it");
+    self->is_imported = code == ERR_OK;
+    self->has_stale_paths = archive.has_stale_paths;
+    return code;
+}
+
 static void recover_run(uv_work_t *work)
 {
     struct trial *trial = container_of(work, struct trial, copy);
     struct trial_resume *self = trial->resume;
+    if (self->archive != NULL && import_archive(self, &trial->copy_err) != ERR_OK) {
+        return;
+    }
     IGNORE_ERR(trial_saves_recover(&self->saves, trial->sweep->spec->run.resume_from,
                                    &trial->copy_err),
                "on_open reads it");
@@ -93,6 +118,15 @@ static void decide_start(struct trial *trial)
     bool lacks_latest = needs_latest(trial->sweep->spec) && saves->latest == NULL;
     trial->resumed =
         trial->resume->uses_checkpoint_dir || (saves->has_checkpoint && !lacks_latest);
+    if (trial->resume->is_imported) {
+        artifacts_warn(trial,
+                       STR_LIT("downloaded the last save that another agent had sent"));
+    }
+    if (trial->resume->has_stale_paths) {
+        warn_user(trial,
+                  "continues in another directory than its checkpoint names, so the "
+                  "program may not find its earlier files");
+    }
     if (saves->was_cut) {
         artifacts_warn(
             trial, STR_LIT("the last attempt ended during a save, which is discarded"));
@@ -123,6 +157,35 @@ static void recover_done(uv_work_t *work, int status)
     }
 }
 
+static void start_recovery(struct trial *trial)
+{
+    trial->copying = true;
+    int rc = uv_queue_work(trial->agent->loop, &trial->copy, recover_run, recover_done);
+    ASSERT(rc == 0);
+}
+
+/* Without space, the start is tried again. */
+static void
+on_downloaded(struct trial *trial, const char *archive, const struct err *err)
+{
+    trial->resume->archive = mem_strdup(archive);
+    save_download_destroy(mem_take(&trial->download));
+    if (archive != NULL) {
+        start_recovery(trial);
+        return;
+    }
+    AUTO_FREE char *dir = download_dir(trial->resume);
+    IGNORE_ERR(fsx_remove_tree(dir, NULL), "the next agent removes it");
+    if (err->code == ERR_FULL) {
+        trial->copy_err = *err;
+    } else if (err->code != ERR_OK) {
+        AUTO_FREE char *text = mem_printf(
+            "starts over, because its stored checkpoint cannot be read: %s", err->msg);
+        warn_user(trial, text);
+    }
+    trial->resume->on_open(trial);
+}
+
 void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
 {
     struct checkpoint checkpoint = { 0 };
@@ -141,14 +204,21 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
         (struct trial_resume){ .trial = trial, .on_open = done, .best_loss = INFINITY };
     trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt);
     trial->resume->saves.has_earlier_reports = trial->start.gap_step > 0;
-    if (!checkpoint.is_used) {
-        checkpoint_save_state(checkpoint.dir, NULL);
-        done(trial);
+    if (trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO && !checkpoint.is_in_home
+        && trial->agent->observer == NULL) {
+        trial->upload = save_upload_create(trial);
+    }
+    if (checkpoint.is_used) {
+        start_recovery(trial);
         return;
     }
-    trial->copying = true;
-    int rc = uv_queue_work(trial->agent->loop, &trial->copy, recover_run, recover_done);
-    ASSERT(rc == 0);
+    checkpoint_save_state(checkpoint.dir, NULL);
+    if (trial->start.may_download && !checkpoint.is_rejected) {
+        AUTO_FREE char *dir = download_dir(trial->resume);
+        save_download_start(trial, dir, on_downloaded);
+    } else {
+        done(trial);
+    }
 }
 
 /* Before rules 10, a start from scratch erases the curve, to which the trial returns if
@@ -240,6 +310,9 @@ static void poll_run(uv_work_t *work)
     trial_saves_poll(&self->saves, self->elapsed_ms);
     self->pause_ms = (thread_cpu_ns() - before_ns) * POLL_CPU_PARTS / NS_PER_MS;
     self->pause_ms = self->pause_ms < POLL_MS_MAX ? self->pause_ms : POLL_MS_MAX;
+    if (self->wants_choice) {
+        self->choice = trial_saves_choose(&self->saves, true);
+    }
     self->pause_ms += network_fs_of(self->saves.dir) != NULL ? NETWORK_POLL_MS : 0;
 }
 
@@ -255,6 +328,10 @@ static void poll_done(uv_work_t *work, int status)
     self->unfinished_mark = trial_saves_unfinished_mark(&self->saves);
     self->digest_at_objective =
         trial->has_objective ? self->digest_at_objective : self->seen.digest;
+    if (self->wants_choice && !trial->gone && !trial->abandoned) {
+        save_upload_start(trial->upload, self->choice);
+        self->choice.dir = NULL;
+    }
     trial_job_done(trial);
 }
 
@@ -347,6 +424,10 @@ static void poll_trial(struct trial *trial)
     self->elapsed_ms = mono_diff_ms(clock_mono(), self->polled_at);
     self->polled_at = clock_mono();
     pass_reports(trial);
+    if (trial->upload != NULL) {
+        self->saves.in_use = save_upload_snapshot(trial->upload);
+        self->wants_choice = save_upload_is_due(trial->upload, self->elapsed_ms);
+    }
     self->is_polling = true;
     trial->takings++;
     int rc = uv_queue_work(trial->agent->loop, &self->poll, poll_run, poll_done);
@@ -359,7 +440,9 @@ void trial_resume_poll(struct agent *agent)
     void *item = NULL;
     while (map_u64_next(&agent->trials, &pos, NULL, &item)) {
         struct trial *trial = item;
-        if (trial->resume != NULL && trial->started_at.ns != 0 && !trial->gone) {
+        if (trial->download != NULL) {
+            save_download_poll(trial->download);
+        } else if (trial->resume != NULL && trial->started_at.ns != 0 && !trial->gone) {
             poll_trial(trial);
         }
     }
@@ -399,6 +482,7 @@ void trial_resume_exited(struct trial *trial)
 {
     struct trial_resume *self = trial->resume;
     self->has_started_over = has_started_over(trial);
+    self->saves.in_use = 0;
     pass_reports(trial);
     /* It had no step left, so the last one's report may be the missing one. */
     bool had_no_step =
@@ -429,6 +513,13 @@ bool trial_resume_save(struct trial *trial)
                           || (saves->has_trained
                               && saves->watch.seen.digest != self->digest_at_objective);
     return end_of(trial) < SAVES_AHEAD;
+}
+
+void trial_resume_capture_save(struct trial *trial, struct capture *capture)
+{
+    struct snapshot_choice choice = trial_saves_choose(&trial->resume->saves, false);
+    save_upload_capture(trial->upload, &choice, capture);
+    mem_free(choice.dir);
 }
 
 void trial_resume_protect(const struct trial *trial, struct trial_manifest *manifest)
@@ -502,6 +593,8 @@ void trial_resume_destroy(struct trial_resume *self)
     if (self != NULL) {
         trial_saves_fini(&self->saves);
         mem_free(self->latest_path);
+        mem_free(self->archive);
+        mem_free(self->choice.dir);
         mem_free(self->unfinished_mark);
         mem_free(self);
     }

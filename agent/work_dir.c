@@ -294,7 +294,7 @@ bool work_dir_was_full(const struct trial *trial)
         trial->agent->no_space_told = true;
         agent_tell(trial->agent, AGENT_NOTICE_TRIALS,
                    "a trial failed while the disk was full or over quota; such trials "
-                   "run once more, and a second failure pauses the sweep");
+                   "run once more, on another agent if there is one");
     }
     return was_full;
 }

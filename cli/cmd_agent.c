@@ -13,6 +13,7 @@
 #include "agent/agent.h"
 #include "agent/batch/batch.h"
 #include "agent/engine/lifetime.h"
+#include "agent/host_dir.h"
 #include "agent/identity.h"
 #include "base/assert.h"
 #include "base/mem.h"
@@ -135,8 +136,10 @@ static void on_life(uv_timer_t *timer)
     struct work *work = timer->data;
     struct agent_status status;
     agent_status(work->agent, &status);
-    struct lifetime_facts facts = { .now_ms = clock_mono().ns / NS_PER_MS,
-                                    .running = status.running };
+    struct lifetime_facts facts = {
+        .now_ms = clock_mono().ns / NS_PER_MS,
+        .running = status.running + (status.ready && status.is_uploading)
+    };
     if (lifetime_was_suspended(&work->lifetime, facts.now_ms)) {
         lifetime_resume(&work->lifetime, facts.now_ms, job_query_left_ms());
         facts.now_ms = clock_mono().ns / NS_PER_MS; /* squeue may be slow */
@@ -452,6 +455,7 @@ static int work_run(struct work *work, const struct opts *opts)
     int closed = uv_loop_close(&work->loop);
     ASSERT(closed == 0);
     say_results(work);
+    host_dir_note_exit(work->used_dir, work->results == AGENT_RESULTS_HELD);
     return work->status;
 }
 

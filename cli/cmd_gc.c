@@ -2,6 +2,7 @@
 /* cmd_gc.c – `winnow rm` and `winnow gc`: what is removed for good, and the packages
  * that no sweep names then. */
 #include "cli/io/io.h"
+#include "client/launch/launch.h"
 #include "client/local_cluster/local_cluster.h"
 
 #include <string.h>
@@ -253,6 +254,9 @@ static int cmd_gc(const struct opts *opts)
     }
     if (!dry_run && where.connect == NULL) {
         agent_dirs_remove_stale_copies(where.home, false);
+    }
+    if (where.connect == NULL) {
+        kept_directories_collect(&where, dry_run, output_say);
     }
     if (!dry_run) {
         reclaim_space(&where);

@@ -460,6 +460,7 @@ static struct uploads *make_uploads(struct coordinator *c, uint64_t quota_bytes)
                                      .sender = agent_claims_sender,
                                      .no_room = on_no_room,
                                      .trial_file = staging_on_trial_file,
+                                     .defers = staging_defers,
                                      .ended = on_upload_ended,
                                      .ctx = c };
     return uploads_create(&config);

@@ -46,6 +46,23 @@ static unsigned read_features(struct str words)
     return features;
 }
 
+static char *next_field(struct str *rest)
+{
+    struct str field = { .len = 0 };
+    IGNORE_ERR(str_split_next(rest, '\t', &field), "then it is empty");
+    return mem_strndup(field.ptr, field.len);
+}
+
+static struct kept_directory read_kept(struct str fields)
+{
+    struct kept_directory kept = { .job = next_field(&fields) };
+    AUTO_FREE char *state = next_field(&fields);
+    kept.is_undelivered = strcmp(state, "undelivered") == 0;
+    kept.sweeps = next_field(&fields);
+    kept.place = next_field(&fields);
+    return kept;
+}
+
 static void read_line(struct str line, struct pool_description *out)
 {
     struct str key = str_sub(line, 0, str_chr(line, ' '));
@@ -56,27 +73,44 @@ static void read_line(struct str line, struct pool_description *out)
         out->missing = mem_strndup(value.ptr, value.len);
     } else if (str_eq_c(key, "gpu_request") && out->gpu_request == NULL) {
         out->gpu_request = mem_strndup(value.ptr, value.len);
+    } else if (str_eq_c(key, "warning") && out->warning == NULL) {
+        out->warning = mem_strndup(value.ptr, value.len);
+    } else if (str_eq_c(key, "kept")) {
+        vec_push(&out->kept, read_kept(value));
     } else if (str_eq_c(key, "coordinator_arg")) {
         vec_push(&out->coordinator_args, mem_strndup(value.ptr, value.len));
     }
+}
+
+char *pool_program_path(const struct pool_spec *pool, const char *directory)
+{
+    AUTO_FREE char *programs = pool_programs();
+    return fsx_path_join(
+        text_or(strchr(pool->kind, '/') != NULL ? directory : programs, "."),
+        pool->kind);
 }
 
 struct pool_description pool_describe(const struct pool_spec *pool,
                                       const char *directory)
 {
     struct pool_description out = { .features = pool_features_by_name(pool->kind) };
-    AUTO_FREE char *programs = pool_programs();
-    AUTO_FREE char *path = fsx_path_join(
-        text_or(strchr(pool->kind, '/') != NULL ? directory : programs, "."),
-        pool->kind);
+    AUTO_FREE char *path = pool_program_path(pool, directory);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(POOL_OPTION_BYTES_MAX);
     const char *argv[POOL_ARGS_MAX + 3] = { path, "describe" };
     for (size_t i = 0; i < pool->args_len; i++) {
         argv[2 + i] = pool->args[i];
     }
-    const struct command command = { .argv = argv, .timeout_ms = DESCRIBE_MS };
+    VEC(char *) options = { 0 };
+    for (size_t i = 0; i < pool->options_len; i++) {
+        vec_push(&options, pool_option_variable(&pool->options[i]));
+    }
+    vec_push(&options, NULL);
+    const struct command command = { argv, (const char *const *)options.ptr,
+                                     .timeout_ms = DESCRIBE_MS };
     struct err err = { 0 };
-    if (command_run(&command, &text, &err) == ERR_OK) {
+    enum err_code code = command_run(&command, &text, &err);
+    vec_destroy_all(&options, mem_free);
+    if (code == ERR_OK) {
         struct str rest = strbuf_str(&text);
         for (struct str line; str_split_next(&rest, '\n', &line);) {
             read_line(line, &out);
@@ -95,6 +129,12 @@ void pool_description_fini(struct pool_description *description)
 {
     mem_free(description->missing);
     mem_free(description->gpu_request);
+    mem_free(description->warning);
+    for (size_t i = 0; i < description->kept.len; i++) {
+        mem_free(description->kept.ptr[i].job);
+        mem_free(description->kept.ptr[i].sweeps);
+    }
+    vec_free_members(&description->kept, place);
     vec_destroy_all(&description->coordinator_args, mem_free);
 }
 
@@ -103,6 +143,20 @@ bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature)
     AUTO_POOL_DESCRIPTION struct pool_description description =
         pool_describe(pool, NULL);
     return (description.features & feature) != 0;
+}
+
+uint32_t pool_text_undelivered(const char *text)
+{
+    AUTO_POOL_SPEC struct pool_spec *spec = NULL;
+    if (text == NULL || pool_spec_parse(text, "--pool", &spec, NULL) != ERR_OK) {
+        return 0;
+    }
+    AUTO_POOL_DESCRIPTION struct pool_description program = pool_describe(spec, NULL);
+    uint32_t count = 0;
+    for (size_t i = 0; i < program.kept.len; i++) {
+        count += program.kept.ptr[i].is_undelivered;
+    }
+    return count;
 }
 
 bool pool_text_runs_steps(const char *text)

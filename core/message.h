@@ -152,7 +152,8 @@ struct msg_assign {
     uint32_t revision;
     bool has_seed; /* else the sweep file gives it (spec_run_seed) */
     uint32_t seed;
-    int64_t gap_step; /* a first report at this step skips one; 0: unknown */
+    bool may_download; /* the coordinator may have a save from another agent */
+    int64_t gap_step;  /* a first report at this step skips one; 0: unknown */
 };
 
 struct msg_stop {
@@ -229,7 +230,8 @@ struct msg_blob_have {
     uint64_t have; /* bytes [0, have) are there; the size: all, on disk */
     bool resend;   /* resend from offset `have` */
     /* ERR_NOTFOUND: no run references the file. ERR_CORRUPT: the data did not match the
-     * hash. Any other error: there is currently no space. */
+     * hash. ERR_AGAIN: other files go first. Any other error: there is currently no
+     * space. */
     enum err_code refused;
     const char *text; /* why; may be NULL */
 };

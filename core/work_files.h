@@ -15,6 +15,17 @@
 #define CHECKPOINT_FILES_DIR     "winnow-checkpoint"
 #define CHECKPOINT_FILES_PATTERN CHECKPOINT_FILES_DIR "/**"
 
+/* Archives of an unfinished trial's saves, for another machine. Their names sort by
+ * age.
+ */
+#define RESUME_FILES_DIR     "winnow-resume"
+#define RESUME_FILES_PATTERN RESUME_FILES_DIR "/**"
+
+static inline bool artifact_is_for_resuming(const char *path)
+{
+    return text_has_head(path, RESUME_FILES_DIR, '/');
+}
+
 /* A link that is not stored as the file it leads to is a small file with its target. */
 #define LINK_SUFFIX ".winnow-link"
 

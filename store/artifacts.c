@@ -94,6 +94,35 @@ static void release(struct store *store, uint64_t run, const char *path)
     }
 }
 
+static bool has_arrived(const struct store *store, const char *hex)
+{
+    AUTO_FREE char *path = mem_printf("%s/artifacts/%.2s/%s", store->home, hex, hex);
+    return fsx_exists(path) || offloaded_find(store->home, hex, NULL);
+}
+
+/* Before a newer save is added: of the others, only the last that has arrived stays. */
+static void drop_older_saves(struct store *store, uint64_t run)
+{
+    struct artifact_paths paths = { { 0 } };
+    AUTO_FREE char *kept = NULL;
+    struct stmt *row = stmt_of(&store->db, SQL_ARTIFACTS_BY_SIZE, run);
+    while (stmt_next(row)) {
+        char *path = artifact_is_for_resuming(col_text(row, 0))
+                         ? mem_strdup(col_text(row, 0))
+                         : NULL;
+        if (path != NULL && strcmp(path, text_or(kept, "")) > 0
+            && has_arrived(store, col_text(row, 2))) {
+            char *older = kept;
+            kept = path;
+            path = older;
+        }
+        if (path != NULL) {
+            vec_push(&paths.items, path);
+        }
+    }
+    artifacts_drop_unregistered(store, run, &paths);
+}
+
 void artifacts_put(struct store *store,
                    const struct record *record,
                    const struct rec_note *file)
@@ -101,6 +130,9 @@ void artifacts_put(struct store *store,
     struct claim hash = { .len = 0 };
     if (file->value == NULL || !claim_parse(file->value, &hash)) {
         db_fail(&store->db, ERR_CORRUPT, "an artifact has no hash");
+    }
+    if (artifact_is_for_resuming(file->name)) {
+        drop_older_saves(store, record->run_key);
     }
     release(store, record->run_key, file->name);
     struct stmt *stmt = stmt_of(&store->db, SQL_ARTIFACT_PUT, record->run_key);
@@ -192,6 +224,7 @@ void artifacts_drop_unregistered(struct store *store,
 bool artifact_rule_covers(const char *pattern, const char *path)
 {
     const char *own = is_within(path, OUTPUTS_DIR)            ? OUTPUTS_PATTERN
+                      : is_within(path, RESUME_FILES_DIR)     ? RESUME_FILES_PATTERN
                       : is_within(path, WORK_FILES_DIR)       ? WORK_FILES_PATTERN
                       : is_within(path, CHECKPOINT_FILES_DIR) ? CHECKPOINT_FILES_PATTERN
                                                               : NULL;

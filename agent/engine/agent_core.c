@@ -729,6 +729,7 @@ void agent_core_counts(const struct agent_core *core, struct agent_core_counts *
         .log_inflight_bytes = core->log_inflight_bytes,
         .spool_bytes = core->spool_bytes,
         .blobs = map_str_len(&core->blobs),
+        .is_uploading = !blobs_are_sent(core),
         .blob_inflight_bytes = core->blob_inflight_bytes,
         .ready = core->session == SESSION_READY,
         .lease_ms = core->lease_ms,

@@ -76,6 +76,8 @@ struct agent_core;
 #define AGENT_BLOB_SILENCE_MS 10000
 /* The coordinator has no room for a file: it is offered again after this. */
 #define AGENT_BLOB_HELD_MS 600000
+/* One that has to wait for the files of a better trial is offered again after this. */
+#define AGENT_BLOB_DEFERRED_MS 1000
 /* A file that arrived damaged so often is damaged here. */
 #define AGENT_BLOB_DAMAGED_MAX 3u
 /* TERM waits this long for a save to finish, or as long as the grace if that is longer.
@@ -397,6 +399,7 @@ struct agent_fx_start {
     bool fresh;    /* with an empty checkpoint folder */
     bool has_seed; /* as in msg_assign */
     uint32_t seed;
+    bool may_download;
     int64_t gap_step;
 };
 
@@ -491,6 +494,7 @@ struct agent_core_counts {
     uint64_t log_inflight_bytes;
     uint64_t spool_bytes; /* estimated */
     size_t blobs;         /* files whose bytes the coordinator does not have */
+    bool is_uploading;    /* some of those, for which it has space */
     uint64_t blob_inflight_bytes;
     bool ready;
     int64_t lease_ms; /* of the last welcome */

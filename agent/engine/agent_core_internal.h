@@ -132,6 +132,7 @@ struct attempt {
     /* While it waits, and for its start. */
     struct list_node queue_node; /* in core.queue or sweep.prefetched */
     struct list_node place_node; /* in sweep.places: ended, its place not taken */
+    bool may_download;
     int64_t gap_step;
     bool prefetch;
     bool has_seed; /* as in msg_assign */
@@ -215,13 +216,14 @@ struct sweep_info {
 /* A file on its way, see core_blobs.c. */
 struct blob {
     uint64_t after_serial; /* it is offered once this attempt has ended; 0: none */
-    struct list_node node; /* in core.blobs_waiting, _open or _held */
+    struct list_node node; /* in core.blobs_waiting, _open, _deferred or _held */
     char hash[AGENT_HASH_LEN + 1];
     uint64_t size;
     bool answered; /* how much is there was heard since it was offered */
     uint64_t have; /* bytes that are there */
     uint64_t sent;
     int64_t silent_at; /* while open: it is offered again then */
+    bool is_save;      /* for resuming, so results go first */
     unsigned damaged;  /* times it arrived as other bytes */
     bool again;        /* another run got the same bytes since it was offered */
 };
@@ -268,8 +270,10 @@ struct agent_core {
 
     struct map_str blobs; /* hash → struct blob */
     struct list blobs_waiting;
-    struct list blobs_open; /* offered or being sent */
-    struct list blobs_held; /* there was no room for them */
+    struct list blobs_open;     /* offered or being sent */
+    struct list blobs_deferred; /* others go first … */
+    int64_t deferred_until;     /* … and these are offered again then */
+    struct list blobs_held;     /* there was no room for them */
     uint64_t blob_inflight_bytes;
     int64_t held_until; /* those held are offered again */
 
@@ -522,7 +526,7 @@ void report_pump(struct agent_core *core);
 void blobs_init(struct agent_core *core);
 void blobs_fini(struct agent_core *core);
 /* The depot has these bytes for the coordinator. `serial` is their attempt, or 0. */
-void blob_add(struct agent_core *core, const struct agent_blob *from, uint64_t serial);
+void blob_add(struct agent_core *core, const struct agent_file *file, uint64_t serial);
 /* Nobody will hear of the files of an attempt that reports nothing any more. */
 void files_refuse(struct agent_core *core, const struct agent_event *event);
 /* AGENT_EV_BLOB and AGENT_EV_BLOB_HAVE. */

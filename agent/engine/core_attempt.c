@@ -465,7 +465,8 @@ void on_exec_failed(struct agent_core *core,
         ending.ended.end = end_of_stop(attempt->stop);
         cause = attempt->stop_cause;
     }
-    ending.cause = mem_strdup(cause);
+    ending.cause = ev->full ? mem_printf("%s: %s", cause_text(CAUSE_NO_SPACE), cause)
+                            : mem_strdup(cause);
     attempt_over(core, attempt, &ending);
 }
 

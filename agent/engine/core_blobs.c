@@ -8,6 +8,9 @@
  *      │                │                │ or AGENT_BLOB_HELD_MS
  *      └────────────────┴────────────────┘
  *
+ * An open file is deferred, and waits again a moment later, while the coordinator
+ * receives those of a better trial.
+ *
  * Owns: which file is offered, which piece is out, when it is tried again.
  * Knows: that a report names a file before its bytes are offered, so that the
  * coordinator can tell whether anybody wants them.
@@ -20,6 +23,7 @@
 #include "base/owned.h"
 #include "base/provisional_hash.h"
 #include "base/str.h"
+#include "core/work_files.h"
 
 #include <string.h>
 
@@ -66,8 +70,9 @@ static void blob_free(struct agent_core *core, struct blob *blob)
     mem_free(blob);
 }
 
-void blob_add(struct agent_core *core, const struct agent_blob *from, uint64_t serial)
+void blob_add(struct agent_core *core, const struct agent_file *file, uint64_t serial)
 {
+    const struct agent_blob *from = &file->blob;
     ASSERT(strlen(from->hash) == AGENT_HASH_LEN);
     struct blob *blob = blob_find(core, from->hash);
     if (blob != NULL) {
@@ -77,6 +82,7 @@ void blob_add(struct agent_core *core, const struct agent_blob *from, uint64_t s
     blob = mem_alloc(sizeof *blob);
     memcpy(blob->hash, from->hash, sizeof blob->hash);
     blob->size = from->size;
+    blob->is_save = artifact_is_for_resuming(file->path);
     blob->after_serial = hash_is_provisional(from->hash) ? serial : 0;
     blob->silent_at = NEVER;
     map_str_set(&core->blobs, str_from(blob->hash), blob);
@@ -144,6 +150,15 @@ static void blob_hold(struct agent_core *core, struct blob *blob, const char *wh
     list_add_tail(&core->blobs_held, &blob->node);
 }
 
+static void blob_defer(struct agent_core *core, struct blob *blob)
+{
+    if (list_is_empty(&core->blobs_deferred)) {
+        core->deferred_until = core_in(core, AGENT_BLOB_DEFERRED_MS);
+    }
+    blob_close(core, blob);
+    list_add_tail(&core->blobs_deferred, &blob->node);
+}
+
 /* As much is there as was said, which may be less than before: it arrived damaged, or
  * the disk there is another one. */
 static void blob_has(struct agent_core *core, struct blob *blob, uint64_t have)
@@ -177,8 +192,10 @@ static void on_blob_have(struct agent_core *core, const struct msg_blob_have *ev
     if (core->exit_at != NEVER) {
         core->exit_at = core_in(core, core->config.shutdown_ms);
     }
-    if (ev->refused != ERR_OK && ev->refused != ERR_NOTFOUND
-        && ev->refused != ERR_CORRUPT) {
+    if (ev->refused == ERR_AGAIN) {
+        blob_defer(core, blob);
+    } else if (ev->refused != ERR_OK && ev->refused != ERR_NOTFOUND
+               && ev->refused != ERR_CORRUPT) {
         blob_hold(core, blob, ev->text);
     } else if (ev->refused == ERR_NOTFOUND || ev->have >= blob->size) {
         blob_done(core, blob);
@@ -195,7 +212,7 @@ static void on_blob_have(struct agent_core *core, const struct msg_blob_have *ev
 void blobs_step(struct agent_core *core, const struct agent_event *event)
 {
     if (event->kind == AGENT_EV_BLOB) {
-        blob_add(core, &event->as.blob, 0);
+        blob_add(core, &(struct agent_file){ event->as.blob, .path = "" }, 0);
     } else {
         on_blob_have(core, &event->as.blob_have);
     }
@@ -224,16 +241,18 @@ static void blob_send(struct agent_core *core, struct blob *blob, uint64_t room)
 }
 
 /* The first open file with something to send, or NULL: one after the other, so that
- * each is whole soon. */
+ * each is whole soon. Saves come last. */
 static struct blob *blob_next(const struct agent_core *core)
 {
+    struct blob *next = NULL;
     LIST_FOREACH (node, &core->blobs_open) {
         struct blob *blob = blob_of(node);
-        if (blob->answered && blob->sent < blob->size) {
-            return blob;
+        if (blob->answered && blob->sent < blob->size
+            && (next == NULL || (next->is_save && !blob->is_save))) {
+            next = blob;
         }
     }
-    return NULL;
+    return next;
 }
 
 /* Only the attempt's result shows whether its staged files are wanted. */
@@ -267,13 +286,18 @@ void blobs_pump(struct agent_core *core)
 /* ---- time -------------------------------------------------------------------------
  */
 
+static void offer_again(struct agent_core *core, struct list *blobs)
+{
+    for (struct list_node *node = list_pop_head(blobs); node != NULL;
+         node = list_pop_head(blobs)) {
+        list_add_tail(&core->blobs_waiting, node);
+    }
+}
+
 void blobs_retry(struct agent_core *core)
 {
     core->held_until = NEVER;
-    for (struct list_node *node = list_pop_head(&core->blobs_held); node != NULL;
-         node = list_pop_head(&core->blobs_held)) {
-        list_add_tail(&core->blobs_waiting, node);
-    }
+    offer_again(core, &core->blobs_held);
 }
 
 void blobs_on_timer(struct agent_core *core)
@@ -289,6 +313,9 @@ void blobs_on_timer(struct agent_core *core)
     if (core->held_until <= core->now.ns) {
         blobs_retry(core);
     }
+    if (core->deferred_until <= core->now.ns) {
+        offer_again(core, &core->blobs_deferred);
+    }
 }
 
 int64_t blobs_deadline(const struct agent_core *core)
@@ -301,6 +328,9 @@ int64_t blobs_deadline(const struct agent_core *core)
         const struct blob *blob = container_of(node, struct blob, node);
         at = blob->silent_at < at ? blob->silent_at : at;
     }
+    if (!list_is_empty(&core->blobs_deferred) && core->deferred_until < at) {
+        at = core->deferred_until;
+    }
     bool held = !list_is_empty(&core->blobs_held);
     return held && core->held_until < at ? core->held_until : at;
 }
@@ -312,6 +342,7 @@ void blobs_init(struct agent_core *core)
 {
     list_init(&core->blobs_waiting);
     list_init(&core->blobs_open);
+    list_init(&core->blobs_deferred);
     list_init(&core->blobs_held);
     core->held_until = NEVER;
 }
@@ -323,7 +354,8 @@ void blobs_fini(struct agent_core *core)
 
 bool blobs_are_sent(const struct agent_core *core)
 {
-    return list_is_empty(&core->blobs_waiting) && list_is_empty(&core->blobs_open);
+    return list_is_empty(&core->blobs_waiting) && list_is_empty(&core->blobs_open)
+           && list_is_empty(&core->blobs_deferred);
 }
 
 void blobs_check(const struct agent_core *core, uint64_t inflight_bytes)
@@ -340,5 +372,6 @@ void blobs_check(const struct agent_core *core, uint64_t inflight_bytes)
     }
     ASSERT(sum == inflight_bytes);
     ASSERT(map_str_len(&core->blobs)
-           == core->blobs_waiting.len + core->blobs_open.len + core->blobs_held.len);
+           == core->blobs_waiting.len + core->blobs_open.len + core->blobs_deferred.len
+                  + core->blobs_held.len);
 }

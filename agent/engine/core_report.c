@@ -362,7 +362,7 @@ void report_files(struct agent_core *core,
         if (batch_is_full(&attempt->batch)) {
             report_close(core, attempt);
         }
-        blob_add(core, &ev->files[i].blob, attempt->serial);
+        blob_add(core, &ev->files[i], attempt->serial);
     }
     report_close(core, attempt); /* before the bytes are offered */
     core_arm(core, attempt);

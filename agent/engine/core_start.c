@@ -112,6 +112,7 @@ void start_ask(struct agent_core *core, const struct attempt *attempt)
                                  .revision = attempt->revision,
                                  .grace_ms = attempt->grace_ms,
                                  .fresh = attempt->fresh,
+                                 .may_download = attempt->may_download,
                                  .gap_step = attempt->gap_step,
                                  .has_seed = attempt->has_seed,
                                  .seed = attempt->seed };
@@ -364,6 +365,7 @@ void on_assign(struct agent_core *core, const struct msg_assign *ev)
     attempt->gpu_mask = ev->gpu_mask;
     attempt->prefetch = ev->prefetch;
     attempt->fresh = ev->fresh;
+    attempt->may_download = ev->may_download;
     attempt->gap_step = ev->gap_step;
     attempt->has_seed = ev->has_seed;
     attempt->seed = ev->seed;

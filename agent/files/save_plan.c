@@ -14,8 +14,6 @@
 #define OPEN_MS_MAX       10000
 #define OPEN_MODEL_MS_MAX 120000
 #define BYTES_PER_MS_MIN  1000
-/* Files that are written closer together belong to one save. */
-#define SAME_SAVE_S 10
 /* A stop does not wait for a model that grows by less in this time. */
 #define SAVE_BYTES_MIN ((uint64_t)256 * 1024)
 #define STALLED_MS_MAX 10000

@@ -8,6 +8,9 @@
 
 #include "agent/files/trial_manifest.h"
 
+/* Files that are written closer together belong to one save. */
+#define SAME_SAVE_S 10
+
 /* Both by the path below the trial's directory, or by the name alone. */
 bool path_is_log(const char *path);
 bool path_is_model(const char *path);

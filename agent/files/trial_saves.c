@@ -15,6 +15,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
+#include "base/times.h"
 #include "package/rules/entry_names.h"
 
 #define SAVE_PREFIX   "save-"
@@ -89,7 +90,7 @@ static void remove_between(struct trial_saves *saves, uint64_t after, uint64_t b
         AUTO_FREE char *path = snapshot_path(saves, number);
         AUTO_FREE char *part = mem_printf("%s.part", path);
         if (number > after && number < before && number != saves->trusted
-            && rename(path, part) == 0) {
+            && number != saves->in_use && rename(path, part) == 0) {
             IGNORE_ERR(fsx_remove_tree(part, NULL), "it only takes space");
             vec_remove_at(&saves->numbers, i);
         }
@@ -496,6 +497,41 @@ trial_saves_begin(struct trial_saves *saves, bool resumes, struct err *err)
                : err_set_errno(err, errno, "cannot create '%s'", saves->marker);
 }
 
+/* ---- between machines ---- */
+
+struct snapshot_choice trial_saves_choose(const struct trial_saves *saves,
+                                          bool is_running)
+{
+    uint64_t number = newest(saves);
+    while (is_unfinished(saves, number)) {
+        number = number_before(saves, number);
+    }
+    if (is_running && saves->unchanged_ms < SAME_SAVE_S * MS_PER_S) {
+        number = saves->trusted > saves->inherited ? saves->trusted : 0;
+    }
+    AUTO_FREE char *dir = snapshot_path(saves, number);
+    CLEANUP(trial_manifest_fini) struct trial_manifest listed = snapshot_list(dir);
+    uint64_t digest = save_summary_of(&listed).digest;
+    return (struct snapshot_choice){
+        digest != 0 && saves->failures == 0 ? mem_take(&dir) : NULL, number, digest
+    };
+}
+
+enum err_code trial_saves_import(struct trial_saves *saves,
+                                 struct save_archive *archive,
+                                 struct err *err)
+{
+    AUTO_FREE char *path = snapshot_path(saves, 1);
+    archive->snapshot = path;
+    archive->checkpoint_dir = saves->checkpoint_dir;
+    enum err_code code = save_archive_unpack(archive, err);
+    archive->snapshot = NULL;
+    saves->trusted = code == ERR_OK ? 1 : 0;
+    return code == ERR_OK
+               ? restore_place(saves, PLACE_CHECKPOINT, saves->checkpoint_dir, err)
+               : code;
+}
+
 /* ---- during and after it ---- */
 
 static void store_best_loss(struct trial_saves *saves)
@@ -560,6 +596,8 @@ void trial_saves_poll(struct trial_saves *saves, int64_t elapsed_ms)
     bool was_unfinished = saves->step.is_unfinished;
     step_watch_step(&saves->step, now, saves->reports, elapsed_ms);
     note_training(saves, now);
+    saves->unchanged_ms =
+        now.digest == saves->watch.saved ? saves->unchanged_ms + elapsed_ms : 0;
     if (action == SAVE_IGNORE_OPEN) {
         unmark_open_files(&manifest);
     }

@@ -17,6 +17,7 @@
 #ifndef AGENT_FILES_TRIAL_SAVES_H
 #define AGENT_FILES_TRIAL_SAVES_H
 
+#include "agent/files/save_archive.h"
 #include "agent/files/save_plan.h"
 #include "agent/files/work_copy.h"
 
@@ -26,6 +27,8 @@ struct trial_saves {
     VEC(uint64_t) numbers;  /* of the snapshots, ascending */
     uint64_t inherited;     /* the last of them that an earlier attempt took */
     uint64_t trusted;       /* to resume from, or to fall back on; 0: none */
+    uint64_t in_use;        /* is being read elsewhere; the caller sets it; 0: none */
+    int64_t unchanged_ms;   /* since the files differed from the newest snapshot */
     size_t failures;
     struct save_watch watch;
     struct step_watch step;
@@ -73,6 +76,23 @@ char *trial_saves_unfinished_mark(const struct trial_saves *saves) MUST_USE;
 bool trial_saves_lost_best(const struct trial_saves *saves);
 /* Trusts the newest snapshot if a report has shown that it was not within a save. */
 void trial_saves_confirm(struct trial_saves *saves);
+
+/* A snapshot from which another machine can resume, without older ones to go back to.
+ */
+struct snapshot_choice {
+    char *dir; /* owned; NULL: there is none */
+    uint64_t number;
+    uint64_t digest; /* as in save_summary */
+};
+
+/* During an attempt, a save counts once its program has paused or reported after it. */
+struct snapshot_choice trial_saves_choose(const struct trial_saves *saves,
+                                          bool is_running);
+/* Before trial_saves_recover, in an empty directory: makes an archive's files the first
+ * snapshot. Sets the archive's directories. */
+enum err_code trial_saves_import(struct trial_saves *saves,
+                                 struct save_archive *archive,
+                                 struct err *err) MUST_USE;
 
 enum saves_end {
     SAVES_EXITED, /* by itself and successfully, so open files are complete */

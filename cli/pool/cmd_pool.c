@@ -181,7 +181,12 @@ static int add(const struct opts *opts)
     if (request(opts, "pool", args, &response, &err) != ERR_OK) {
         return output_fail(&err);
     }
-    pool_warn_idle_gpus(NULL, text, output_say);
+    if (json_str(response, "replaced") != NULL) {
+        output_say(
+            "this replaces the pool %s; to have both, add it again with another --name",
+            json_str(response, "replaced"));
+    }
+    pool_warn_of_settings(NULL, text, output_say);
     output_say("jobs are submitted when trials are waiting; `winnow pool` lists them");
     return 0;
 }

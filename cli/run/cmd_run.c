@@ -79,7 +79,7 @@ static int run_sweep(const struct opts *opts,
                != ERR_OK) {
         return output_fail(&err);
     }
-    pool_warn_idle_gpus(spec, pool, output_say);
+    pool_warn_of_settings(spec, pool, output_say);
     config.request.origin = sent.origin.package != NULL ? &sent.origin : NULL;
     if (config.request.origin == NULL) {
         warn_shared_model_path(spec, &config.workers.offer);

@@ -43,7 +43,11 @@ void start_config_from(const struct launch *launch, struct local_run_config *con
 {
     struct attachment_config *setup = &config->workers.attachment;
     struct coordinator_options *options = &setup->options;
-    config->workers.pool = launch->pool;
+    config->workers.undelivered = pool_text_undelivered(launch->first_pool);
+    /* A finished sweep's file adds no pool. */
+    config->workers.pool = config->workers.undelivered > 0
+                               ? text_or(launch->pool, launch->first_pool)
+                               : launch->pool;
     config->workers.uses_shared_pools = launch->is_submitted;
     setup->has_pool = launch->first_pool != NULL;
     setup->listen = text_or(setup->listen, launch->listen);

@@ -372,7 +372,7 @@ static int run_file(struct runner *self)
 {
     struct err err = { 0 };
     if (self->is_run) {
-        pool_warn_idle_gpus(NULL, self->config.workers.pool, output_say);
+        pool_warn_of_settings(NULL, self->config.workers.pool, output_say);
         self->start.name =
             mem_strdup(resolver_file(self->call.run.resolver)->workflow->name);
         if ((self->must_detach && choose_place(self, &err) != ERR_OK)

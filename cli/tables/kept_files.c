@@ -187,11 +187,12 @@ static void warn_unstored(const struct subject *trial, const json_t *files)
                     "; `%s` stores them%s. If they are gone, `%s` trains it again",
                     trial->resume, when, trial->reproduce);
     } else {
-        strbuf_addf(
-            &text,
-            ". They were left in %s, and that agent delivers them%s when it is "
-            "connected to a coordinator. If they are gone, `%s` trains it again",
-            text_or(place, "its agent's work directory"), when, trial->reproduce);
+        strbuf_addf(&text,
+                    ". They were left in %s, and that agent delivers them%s when it is "
+                    "connected to a coordinator, as after `%s` for an SSH pool. If "
+                    "they are gone, `%s` trains it again",
+                    text_or(place, "its agent's work directory"), when, trial->resume,
+                    trial->reproduce);
     }
     output_say("%s", strbuf_cstr(&text));
 }

@@ -143,11 +143,18 @@ bool detached_command_owns(const char *home,
  * GPUs.
  */
 
-/* Warns if jobs will request GPUs that trials do not get. sweep: with its pools; NULL:
- * not known yet. text: one more pool, as pool_spec_parse reads it; NULL: none. */
-void pool_warn_idle_gpus(const struct sweep_spec *sweep,
-                         const char *text,
-                         warn_fn *warn);
+/* Such as GPUs that jobs will request and trials do not get. sweep: with its pools;
+ * NULL: not known yet. text: one more pool, as pool_spec_parse reads it; NULL: none. */
+void pool_warn_of_settings(const struct sweep_spec *sweep,
+                           const char *text,
+                           warn_fn *warn);
+
+/* ---- kept_directories.c */
+
+struct where;
+/* For `winnow gc`: removes from SSH hosts what no sweep of the home can need, and says
+ * so. */
+void kept_directories_collect(const struct where *where, bool dry_run, warn_fn *warn);
 
 /* ---- standby.c: a second process in each job of a detached sweep's pool, which
  * becomes the coordinator whenever the home has none. So one running job is enough for

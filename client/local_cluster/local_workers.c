@@ -52,6 +52,9 @@ static void prepare_poll(struct local_workers *self)
         json_put(args, "cells", json_deep_copy(self->cells));
     }
     json_put_optional(args, "pool", self->pool);
+    if (self->pool != NULL && self->config.undelivered > 0) {
+        json_put_i64(args, "undelivered", self->config.undelivered);
+    }
     json_put_bool(args, "shared", self->config.is_shared);
     json_put_bool(args, "unattended", self->config.is_unattended);
     json_put_bool(args, "primary", self->is_primary);
@@ -198,6 +201,13 @@ static void report_storing(struct local_workers *self)
     local_workers_say(self, line);
 }
 
+static bool is_receiving(struct local_workers *self)
+{
+    return json_flag(self->status, "receiving")
+           && (json_int(self->status, "commands") == 1
+               || ms_since(&self->ending_since) < RECEIVE_MS_MAX);
+}
+
 static bool awaits_files(struct local_workers *self)
 {
     if (self->end == LOCAL_END_FINISH
@@ -205,9 +215,8 @@ static bool awaits_files(struct local_workers *self)
         return true;
     }
     return self->end == LOCAL_END_FINISH && self->config.attachment.has_pool
-           && self->cancelling_since.ns == 0 && json_flag(self->status, "receiving")
-           && (json_int(self->status, "commands") == 1
-               || ms_since(&self->ending_since) < RECEIVE_MS_MAX);
+           && self->cancelling_since.ns == 0
+           && (json_flag(self->status, "awaits_agent") || is_receiving(self));
 }
 
 /* Whether to keep waiting for the pool's jobs, which nothing would cancel later. */
@@ -218,7 +227,14 @@ static bool awaits_jobs(struct local_workers *self, bool has_cancelled)
     if (self->status == NULL || !cancels_jobs(self)) {
         return false;
     }
-    if (jobs > 0 && waited_ms > CANCEL_MS_MAX) {
+    if (jobs > 0 && jobs == json_int(self->status, "unreachable_jobs")) {
+        local_workers_say(self,
+                          "some hosts are unreachable; they keep their files until "
+                          "you repeat this command");
+        return false;
+    }
+    /* An agent sends its trials' checkpoints before it exits. */
+    if (jobs > 0 && waited_ms > CANCEL_MS_MAX && !is_receiving(self)) {
         AUTO_FREE char *text = mem_printf("%lld jobs are still in the batch system; "
                                           "their agents will exit automatically",
                                           (long long)jobs);

@@ -138,8 +138,11 @@ struct holder_status {
     size_t agents;                /* connected */
     size_t jobs;                  /* that a batch system has, or may have */
     size_t pending_jobs;
-    bool is_calling;   /* a pool's program is running */
-    const char *stuck; /* why none of its pools will bring an agent; NULL: one may */
+    size_t unreachable_jobs;
+    bool awaits_agent;   /* one that may hold results is about to connect … */
+    bool has_lost_agent; /* … or has lost its connection, not long ago */
+    bool is_calling;     /* a pool's program is running */
+    const char *stuck;   /* why none of its pools will bring an agent; NULL: one may */
 };
 /* Borrows from the engine until the next step. */
 struct holder_status engine_holder_status(const struct engine *engine, uint64_t holder);
@@ -147,6 +150,10 @@ struct holder_status engine_holder_status(const struct engine *engine, uint64_t 
 /* The parsed spec of a sweep, for running its sampler; borrowed, immutable, valid for
  * the engine's life. */
 const struct sweep_spec *engine_spec(const struct engine *engine, uint32_t sweep);
+/* The trial's place among the best of its sweep, from 0; UINT32_MAX: it has none. */
+uint32_t engine_trial_rank(const struct engine *engine, uint32_t key, uint32_t number);
+/* Whether the peer's agent can put off sending a file. */
+bool engine_peer_can_wait(const struct engine *engine, uint64_t peer);
 /* False once it has been deleted. */
 bool engine_has_sweep(const struct engine *engine, uint32_t sweep);
 

@@ -16,6 +16,7 @@
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
+#include "core/work_files.h"
 
 /* With several objectives, the best is the Pareto trial that leads in the first. */
 static const struct trial *best_of(const struct sweep *sweep)
@@ -126,7 +127,7 @@ void engine_take_late_files(struct engine *engine,
         const struct rec_note *one = &report->notes.notes[i];
         recovered |=
             one->kind == NOTE_TAG && strcmp(one->name, TAG_FILES_RECOVERED) == 0;
-        if (one->kind == NOTE_FILE) {
+        if (one->kind == NOTE_FILE && !artifact_is_for_resuming(one->name)) {
             files[len++] = *one;
         }
     }

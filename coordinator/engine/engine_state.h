@@ -85,6 +85,7 @@ struct attempt {
     uint64_t log_bytes;       /* log bytes up to here are recorded */
     uint64_t gpu_mask;
     bool has_uncollected; /* not recorded: a collected report had to wait */
+    bool lacked_space;    /* it has ended on a full disk */
     bool has_shared_gpu;  /* with another attempt, at any time */
     bool has_whole_gpu;   /* although its file may ask for a fraction */
     int64_t stop_step;    /* at which a rule stopped it */
@@ -252,16 +253,17 @@ struct trial {
     enum trial_state state;
     uint16_t retries[RETRY_CAUSE_NR]; /* attempts that ended so and counted */
     bool has_value;
-    bool retried;      /* open because the user asked for it, again or by its point */
-    uint8_t last_end;  /* enum attempt_end of the attempt that ended last */
-    bool resumed;      /* its newest attempt resumed from a checkpoint */
-    bool at_fault;     /* its last attempt failed because of the trial itself, not
-                          because of its agent or the lack of one */
-    bool replaced;     /* it was cancelled when its grid was edited, so a new trial gets
-                          its point */
-    bool lacked_space; /* one of its attempts failed on a full disk */
-    bool is_extra;     /* it was created when its trial had all seeds of the file */
-    bool takes_edits;  /* a repeat of `winnow confirm --current` */
+    bool retried;     /* open because the user asked for it, again or by its point */
+    uint8_t last_end; /* enum attempt_end of the attempt that ended last */
+    bool resumed;     /* its newest attempt resumed from a checkpoint */
+    bool at_fault;    /* its last attempt failed because of the trial itself, not
+                         because of its agent or the lack of one */
+    bool replaced;    /* it was cancelled when its grid was edited, so a new trial gets
+                         its point */
+    const struct place
+        *full_node;     /* where an attempt last lacked space; NULL: none did */
+    bool is_extra;      /* it was created when its trial had all seeds of the file */
+    bool takes_edits;   /* a repeat of `winnow confirm --current` */
     bool stopped_alone; /* a user cancelled its newest attempt */
     bool cut_by_stop;   /* it was cancelled because its sweep was stopped */
     bool excluded;      /* a user said that its result is to be ignored … */

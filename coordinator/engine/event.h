@@ -238,10 +238,11 @@ enum pool_verb {
 
 struct ev_pool {
     enum pool_verb verb;
-    const char *name;  /* not for POOL_VERB_ADD */
-    const char *text;  /* POOL_VERB_ADD: core/spec/pool_spec.c */
-    const char *cause; /* "by user", for the record */
-    uint64_t holder;   /* POOL_VERB_ADD: see struct ev_hold; 0: not named */
+    const char *name;     /* not for POOL_VERB_ADD */
+    const char *text;     /* POOL_VERB_ADD: core/spec/pool_spec.c */
+    const char *cause;    /* "by user", for the record */
+    uint64_t holder;      /* POOL_VERB_ADD: see struct ev_hold; 0: not named */
+    uint32_t undelivered; /* POOL_VERB_ADD: as in struct pool */
 };
 
 struct event {

@@ -9,16 +9,19 @@
 #include "coordinator/engine/selection.h"
 #include "coordinator/files/artifact_files.h"
 #include "coordinator/files/files.h"
+#include "coordinator/files/upload_order.h"
 #include "store/staged.h"
 #include "store/store.h"
 
 #define SCAN_MS 1000
+/* An agent offers a deferred file again within this time. */
+#define REPEATED_OFFER_MS 3000
 
 /* A staged file that has not been refused. */
 struct pending_file {
     struct upload_offer offer;
-    uint32_t sweep;
-    uint64_t arrived;
+    uint32_t sweep, trial;
+    uint64_t run, arrived;
     bool is_in_home; /* in its staging directory */
 };
 
@@ -35,6 +38,8 @@ struct staging {
     uv_work_t work;
     struct store_reader *reader;
     struct scan running, last;
+    trial_uploads order;     /* of `last` */
+    struct mono deferred_at; /* when an agent was last told to wait */
     bool is_scanning;
     bool resumes;                        /* the next scan does */
     unsigned uncommitted;                /* FX_STAGED effects */
@@ -82,6 +87,8 @@ static void run_scan(uv_work_t *work)
         const struct trial_file *file = &all.items.ptr[i];
         struct pending_file pending = { .offer.size = file->size,
                                         .sweep = file->sweep,
+                                        .trial = file->trial,
+                                        .run = file->run,
                                         .is_in_home = fsx_exists(file->staged_path) };
         pending.arrived = staged_arrived(home, file->hash);
         (void)blob_hash_parse(str_from(file->hash), &pending.offer.hash);
@@ -102,6 +109,50 @@ static void scan_fini(struct scan *scan)
     vec_fini(&scan->unhashed.items);
 }
 
+static void order_uploads(struct staging *self)
+{
+    trial_uploads order = { 0 };
+    for (size_t i = 0; i < self->last.files.len; i++) {
+        const struct pending_file *file = &self->last.files.ptr[i];
+        if (file->is_in_home || file->arrived >= file->offer.size) {
+            continue;
+        }
+        if (trial_upload_find(&order, file->run) == NULL) {
+            uint32_t rank =
+                engine_trial_rank(self->c->engine, file->sweep, file->trial);
+            vec_push(&order,
+                     ((struct trial_upload){ file->run, file->sweep, .rank = rank }));
+        }
+        trial_upload_find(&order, file->run)->missing_bytes +=
+            file->offer.size - file->arrived;
+    }
+    upload_order_decide(&order, &self->order, clock_mono());
+    vec_fini(&self->order);
+    self->order = order;
+}
+
+bool staging_defers(void *coordinator, const struct upload_offer *offer)
+{
+    const struct coordinator *c = coordinator;
+    struct staging *self = c->staging;
+    if (self->order.len < 2 || !hash_is_provisional(offer->hash.hex)
+        || !engine_peer_can_wait(c->engine, offer->peer)) {
+        return false;
+    }
+    for (size_t i = 0; i < self->last.files.len; i++) {
+        const struct pending_file *file = &self->last.files.ptr[i];
+        const struct trial_upload *trial =
+            blob_hash_eq(&file->offer.hash, &offer->hash)
+                ? trial_upload_find(&self->order, file->run)
+                : NULL;
+        if (trial != NULL && trial->is_deferred) {
+            self->deferred_at = clock_mono();
+            return true;
+        }
+    }
+    return false;
+}
+
 static void on_timer(uv_timer_t *timer);
 
 static void on_scanned(uv_work_t *work, int status)
@@ -119,6 +170,7 @@ static void on_scanned(uv_work_t *work, int status)
     if (c->phase != PHASE_RUN) {
         return;
     }
+    order_uploads(self);
     for (size_t i = 0; i < self->last.unhashed.items.len; i++) {
         hasher_add(c->hasher, &self->last.unhashed.items.ptr[i]);
     }
@@ -285,11 +337,15 @@ is_awaited(const struct coordinator *c, const struct hold *hold, uint32_t key)
 
 void staging_put_progress(const struct staging *self,
                           const struct hold *hold,
+                          bool expects_agents,
                           json_t *out)
 {
     const struct coordinator *c = self->c;
     bool is_hashing = !hasher_is_idle(c->hasher);
-    bool is_receiving = uploads_are_active(c->uploads, clock_mono());
+    bool is_receiving =
+        expects_agents || uploads_are_active(c->uploads, clock_mono())
+        || (self->deferred_at.ns != 0
+            && mono_diff_ms(clock_mono(), self->deferred_at) < REPEATED_OFFER_MS);
     bool waits = self->uncommitted > 0 || self->scanned != self->changes
                  || hasher_is_renaming(c->hasher)
                  || (is_hashing && !self->last.found_any);
@@ -333,6 +389,7 @@ static void on_closed(uv_handle_t *timer)
 {
     AUTO_FREE struct staging *self = timer->data;
     scan_fini(&self->last);
+    vec_fini(&self->order);
     map_u64_fini(&self->unended);
     vec_fini(&self->postponed);
     self->closed(self->c);

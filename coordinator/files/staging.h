@@ -31,9 +31,12 @@ void staging_hashed(struct staging *self, const struct ev_files *files);
 bool staging_on_trial_file(void *coordinator,
                            const struct upload_offer *offer,
                            const struct ev_files *files);
-/* Adds `storing` to a response if the command should wait for its sweeps' files. */
+bool staging_defers(void *coordinator, const struct upload_offer *offer);
+/* Adds `storing` to a response if the command should wait for its sweeps' files.
+ * With `expects_agents`, also for those that nobody is sending now. */
 void staging_put_progress(const struct staging *self,
                           const struct hold *hold,
+                          bool expects_agents,
                           json_t *out);
 
 /* ---- hasher.c: replaces provisional hashes, one file at a time. */

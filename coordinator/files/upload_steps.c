@@ -261,6 +261,18 @@ static enum err_code run_check(struct upload *upload, struct err *err)
     return code;
 }
 
+static enum err_code run_review(struct upload *upload, struct err *err)
+{
+    enum err_code code = upload->sender == NULL ? ask_wanted(upload, err) : ERR_OK;
+    if (code == ERR_OK && upload->outcome.unwanted) {
+        AUTO_FREE char *dir = artifact_files_dir(upload->config->home);
+        AUTO_FREE char *path = blob_path(dir, &upload->hash);
+        AUTO_FREE char *part = mem_printf("%s.part", path);
+        unlink(part);
+    }
+    return code;
+}
+
 void upload_step_run(struct upload *upload)
 {
     struct outcome *outcome = &upload->outcome;
@@ -270,6 +282,9 @@ void upload_step_run(struct upload *upload)
         return;
     case STEP_WRITE:
         outcome->code = run_write(upload, &outcome->err);
+        return;
+    case STEP_REVIEW:
+        outcome->code = run_review(upload, &outcome->err);
         return;
     case STEP_CHECK:
         outcome->code = run_check(upload, &outcome->err);

@@ -29,6 +29,8 @@
 #define COUNT_AGAIN_MS 10000
 /* An agent offers its next file within this time of the last answer. */
 #define NEXT_OFFER_MS 200
+/* A file may be discarded while it is sent. */
+#define REVIEW_MS 1000
 
 struct uploads {
     struct uploads_config config;
@@ -130,7 +132,7 @@ static void upload_open(struct uploads *uploads, const struct upload_offer *offe
     upload->hash = offer->hash;
     upload->size = offer->size;
     upload->peer = offer->peer;
-    upload->heard = uploads->now;
+    upload->heard = upload->reviewed = uploads->now;
     upload->sender = sender_of(uploads, offer->peer, &offer->hash);
     AUTO_FREE char *key = key_of(&upload->hash, upload->sender);
     map_str_set(&uploads->open, str_from(key), upload);
@@ -188,13 +190,41 @@ static void upload_done(struct upload *upload, bool unwanted)
     upload_close(upload);
 }
 
+/* Tells the peer if other files go first. */
+static bool defer_offer(const struct uploads *uploads, const struct upload_offer *offer)
+{
+    const struct uploads_config *config = &uploads->config;
+    bool defers = offer->peer != 0 && config->defers != NULL
+                  && config->defers(config->ctx, offer);
+    if (defers) {
+        config->answer(config->ctx, offer->peer,
+                       &(struct upload_answer){ offer->hash, .refused = ERR_AGAIN });
+    }
+    return defers;
+}
+
 /* Goes on with what came meanwhile, or lets go of a file that nobody sends. */
 static void upload_go_on(struct upload *upload)
 {
-    if (upload->pieces.items.len > 0) {
+    if (mono_diff_ms(upload->owner->now, upload->reviewed) >= REVIEW_MS) {
+        upload->reviewed = upload->owner->now;
+        upload_queue(upload, STEP_REVIEW);
+    } else if (upload->pieces.items.len > 0) {
         upload_queue(upload, STEP_WRITE);
     } else if (upload->peer == 0) {
         upload_close(upload);
+    }
+}
+
+static void on_reviewed(struct upload *upload, const struct outcome *outcome)
+{
+    const struct upload_offer offer = { upload->peer, upload->hash, upload->size };
+    if (outcome->unwanted) {
+        upload_done(upload, true);
+    } else if (defer_offer(upload->owner, &offer)) {
+        upload_close(upload);
+    } else {
+        upload_go_on(upload);
     }
 }
 
@@ -446,6 +476,8 @@ static void upload_ran(uv_work_t *work, int status)
     if (uploads->cancelled) {
         upload_close(upload);
         uploads->config.ended(uploads->config.ctx);
+    } else if (step == STEP_REVIEW) {
+        on_reviewed(upload, &outcome);
     } else if (failed && step != STEP_CHECK) {
         upload_refuse(upload, &outcome.err);
     } else if (step == STEP_OPEN) {
@@ -472,7 +504,7 @@ void uploads_offer(struct uploads *uploads,
     }
     if (upload_find(uploads, peer, hash) != NULL) {
         offer_take(uploads, &offer);
-    } else {
+    } else if (!defer_offer(uploads, &offer)) {
         offer_wait(uploads, &offer);
         offers_take(uploads);
     }

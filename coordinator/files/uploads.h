@@ -66,6 +66,8 @@ struct uploads_config {
     bool (*trial_file)(void *ctx,
                        const struct upload_offer *offer,
                        const struct ev_files *files);
+    /* May be NULL. Whether the peer is to send other files first. */
+    bool (*defers)(void *ctx, const struct upload_offer *offer);
     /* After uploads_cancel, when something on the pool has ended. */
     void (*ended)(void *ctx);
     void *ctx;

@@ -14,9 +14,10 @@
 struct store_reader;
 
 enum step {
-    STEP_OPEN,  /* asks the store, opens the part */
-    STEP_WRITE, /* writes what came, finishes the file */
-    STEP_CHECK  /* asks the store again: it may have lost its last name meanwhile */
+    STEP_OPEN,   /* asks the store, opens the part */
+    STEP_WRITE,  /* writes what came, finishes the file */
+    STEP_REVIEW, /* asks the store whether the rest is still wanted */
+    STEP_CHECK   /* asks the store again: it may have lost its last name meanwhile */
 };
 
 struct piece {
@@ -58,7 +59,7 @@ struct upload {
     char *sender; /* owned; NULL: any trusted peer may send it */
     uint64_t size;
     uint64_t peer; /* that sends it; 0: nobody */
-    struct mono heard;
+    struct mono heard, reviewed;
     VEC(uint64_t) others; /* have it too and wait for how it ends */
     uint64_t next;        /* byte behind the last piece taken */
     struct pieces pieces; /* taken, not yet given to a step */

@@ -152,6 +152,10 @@ apply_pool(struct pools *pools, const struct record *record, struct err *err)
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&pools->list, pool);
     } else {
+        for (size_t i = 0; pool->leaving && i < pool->jobs.len; i++) {
+            pool->jobs.ptr[i]->leaving =
+                pool->jobs.ptr[i]->told; /* it may be back in use */
+        }
         cancel_outdated_jobs(pool, spec);
     }
     pool_spec_destroy(pool->spec);
@@ -209,7 +213,7 @@ static void apply_job(struct pools *pools, const struct record *record, struct m
     if (at == pool->jobs.len) {
         struct pool_job *made = mem_alloc(sizeof *made);
         made->number = said->job;
-        made->since = now;
+        made->since = made->silent_since = now;
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&pool->jobs, made);
     }
@@ -225,7 +229,7 @@ static void apply_job(struct pools *pools, const struct record *record, struct m
     job->state = said->state;
     job->refused = said->state == JOB_ASKED && record->cause != NULL;
     job->spoke = job->spoke || said->spoke;
-    job->size = said->size;
+    job->size = pool->last_size = said->size;
     pool->proven = pool->proven || said->spoke;
     if (said->id != NULL) {
         mem_free(job->id);
@@ -423,8 +427,8 @@ static bool is_of_use(const struct pool *pool)
 static bool may_ask(const struct pool *pool, struct mono now)
 {
     size_t live = live_jobs(pool, now);
-    return !pool->busy && !pool->unused && !has_failed_too_often(pool)
-           && pool->stopped == NULL && !pool->leaving
+    return !pool->busy && (!pool->unused || pool->undelivered > 0)
+           && !has_failed_too_often(pool) && pool->stopped == NULL && !pool->leaving
            && !mono_before(now, pool->not_before) && live < pool->spec->max_jobs
            && (pool->proven || live == 0) && !is_at_max_waiting(pool, now);
 }
@@ -503,13 +507,30 @@ next_ask(const struct pools *pools, const struct deal *deal, struct pool_act *ou
         const struct pool_need *need = &deal->needs[i];
         for (size_t k = 0; deal->left[i] > 0 && k < pools->list.len; k++) {
             struct pool *pool = pools->list.ptr[k];
-            if (serves(pool, need) && may_ask(pool, deal->now)) {
+            if (serves(pool, need) && !pool->unused && may_ask(pool, deal->now)) {
                 need = choose_size(deal, pool, i);
                 *out = (struct pool_act){ .kind = POOL_ASK,
                                           .pool = pool,
                                           .size = pool_job_size(pool->spec, need) };
                 return true;
             }
+        }
+    }
+    return false;
+}
+
+/* A job for trials would do as well, because pool programs prefer such a directory. */
+static bool
+next_delivery(const struct pools *pools, struct mono now, struct pool_act *out)
+{
+    for (size_t i = 0; i < pools->list.len; i++) {
+        struct pool *pool = pools->list.ptr[i];
+        if (pool->undelivered > 0 && !pool->is_frozen && may_ask(pool, now)) {
+            *out = (struct pool_act){ .kind = POOL_ASK,
+                                      .pool = pool,
+                                      .size = pool->last_size };
+            out->size.slots = pool->spec->slots;
+            return true;
         }
     }
     return false;
@@ -580,7 +601,7 @@ static void mark_lost(const struct pool *pool, const struct deal *deal)
         }
         if (job->started && !job->awaited && pool_job_is_lost(job, deal->now)
             && is_live(job, deal->now)
-            && mono_diff_ms(deal->now, job->silent_since) > POOL_REPLACE_MS) {
+            && mono_diff_ms(job->reached_at, job->silent_since) > POOL_REPLACE_MS) {
             lost = job;
         }
     }
@@ -611,7 +632,7 @@ static void date_jobs(const struct pool *pool, bool resumed, struct mono now)
         struct pool_job *job = pool->jobs.ptr[i];
         if (resumed || job->since.ns == 0) {
             job->unobserved = pool->busy ? 2 : 1;
-            job->silent_since = now;
+            job->silent_since = job->lost_at = now;
         }
         job->since = job->since.ns == 0 ? now : job->since;
     }
@@ -667,7 +688,9 @@ next_of_all(const struct pools *pools, const struct deal *deal, struct pool_act 
             return true;
         }
     }
-    if (!pools->held && next_ask(pools, deal, out)) {
+    if (!pools->held
+        && (next_ask(pools, deal, out) || next_delivery(pools, deal->now, out))) {
+        out->delivers = out->pool->undelivered > 0;
         out->pool->busy = true;
         return true;
     }
@@ -696,11 +719,56 @@ bool pools_mark_dirty(const struct pools *pools)
 {
     for (size_t i = 0; i < pools->list.len; i++) {
         const struct pool *pool = pools->list.ptr[i];
-        if (pool->jobs.len > 0 || pool->leaving) {
+        if (pool->jobs.len > 0 || pool->leaving || pool->undelivered > 0) {
             return true;
         }
     }
     return false;
+}
+
+static bool is_disconnected(const struct pool_job *job)
+{
+    return job->state == JOB_RUNS && job->spoke && !job->connected;
+}
+
+bool pool_job_gets_grace(struct pool_job *job, struct mono now)
+{
+    bool gets = is_disconnected(job) && !job->leaving && !job->has_had_grace
+                && mono_diff_ms(now, job->silent_since) < POOL_REPLACE_MS;
+    job->has_had_grace |= gets;
+    return gets;
+}
+
+/* Elsewhere, an agent that is gone has left its results in a shared directory. */
+static bool keeps_results(const struct pool *pool)
+{
+    return (pool->features & POOL_SHARES_FILES) == 0 && !pool->leaving;
+}
+
+bool pool_awaits_agent(const struct pool *pool, struct mono now)
+{
+    bool awaits = pool->undelivered > 0 && pool->fails == 0 && pool->limit == NULL
+                  && pool->stopped == NULL && !mono_before(now, pool->not_before)
+                  && (pool->busy || live_jobs(pool, now) < pool->spec->max_jobs);
+    for (size_t i = 0; i < pool->jobs.len && !awaits; i++) {
+        const struct pool_job *job = pool->jobs.ptr[i];
+        awaits =
+            (is_disconnected(job) || (job->delivers && !job->spoke && !job->refused))
+            && !job->unreachable && pool->poll_error == NULL
+            && mono_diff_ms(now, job->silent_since) < POOL_REPLACE_MS;
+    }
+    return awaits && keeps_results(pool);
+}
+
+bool pool_has_lost_agent(const struct pool *pool, struct mono now)
+{
+    bool found = false;
+    for (size_t i = 0; i < pool->jobs.len && !found; i++) {
+        const struct pool_job *job = pool->jobs.ptr[i];
+        found =
+            is_disconnected(job) && mono_diff_ms(now, job->lost_at) < POOL_OUTAGE_MS;
+    }
+    return found && keeps_results(pool);
 }
 
 void pool_job_seen(
@@ -709,8 +777,13 @@ void pool_job_seen(
     if (job->connected && !connected) { /* it may have ended with its agent */
         pool->look_ms = POOL_LOOK_MS_MIN;
         pool->look_at = now;
-        job->silent_since = now;
+        job->silent_since = job->lost_at = now;
     }
+    if (connected && !job->connected && job->unreachable) {
+        job->unreachable = false;
+        mem_free(mem_take(&job->words));
+    }
+    job->has_had_grace &= !connected;
     job->started = job->started || connected;
     if (busy && !job->worked) {
         pool->fails = 0;

@@ -48,6 +48,8 @@ struct pool_spec;
 #define POOL_SILENT_MS ((int64_t)10 * MS_PER_S)
 /* … and is cancelled after this if max_jobs keeps it from being replaced. */
 #define POOL_REPLACE_MS ((int64_t)60 * MS_PER_S)
+/* A command waits this long for files that are on an unreachable host. */
+#define POOL_OUTAGE_MS ((int64_t)300 * MS_PER_S)
 /* A longer gap between two ticks means that the coordinator was suspended. */
 #define POOL_GAP_MS ((int64_t)10 * MS_PER_S)
 /* Exit status of `ask` for a submit limit: EX_TEMPFAIL. */
@@ -80,8 +82,13 @@ struct pool_job {
     /* The job may have started while no coordinator was listening, until this many more
      * polls have found it waiting. */
     unsigned unobserved;
-    bool started;             /* its agent has connected since it last waited */
-    struct mono silent_since; /* it has been running without an agent since then */
+    bool started; /* its agent has connected since it last waited */
+    /* It has been running without an agent since then. Silence counts only while its
+     * host can be reached, so an outage renews this, but not `lost_at`. */
+    struct mono silent_since, lost_at;
+    struct mono reached_at; /* by the last poll that did */
+    bool delivers;          /* it was submitted for what an ended job has left */
+    bool has_had_grace;     /* see pool_job_gets_grace */
     bool awaited;     /* set by the caller: its silent agent still has its trials */
     bool unreachable; /* `look` cannot reach its host */
     /* Its agent first connected during this call, so the response may be stale. */
@@ -99,6 +106,7 @@ struct pool {
     VEC(struct pool_job *) jobs; /* that have not ended */
     uint32_t ended;              /* jobs that have */
     char *last_words;            /* why the newest of them ended; NULL: none did */
+    struct job_size last_size;   /* of its newest record of a job */
     /* not recorded: */
     unsigned features;      /* enum pool_feature, from its program's last response */
     bool unused;            /* set by the caller: no sweep file defines it any more */
@@ -114,6 +122,7 @@ struct pool {
     struct mono look_at;    /* the next look, while there are jobs … */
     int64_t look_ms;        /* … and the wait for the one after */
     char *poll_error;       /* why the last look failed; NULL: it did not */
+    uint32_t undelivered;   /* directories of ended jobs that await another agent */
     bool wanted;            /* trials were waiting for it at the last check */
     bool surplus;           /* more jobs wait than are needed … */
     struct mono surplus_since; /* … since then */
@@ -177,6 +186,7 @@ struct pool_act {
     enum pool_act_kind kind;
     struct pool *pool;
     struct job_size size; /* POOL_ASK */
+    bool delivers;        /* … for `undelivered` */
 };
 
 /* The next action; false: none now. The caller carries it out before calling again, and
@@ -205,8 +215,9 @@ struct pool_answer {
 
 /* Changes of jobs that follow from it, to be recorded in order. */
 struct pool_change {
-    struct rec_job job; /* its id is owned */
-    char *cause;        /* owned; NULL: none */
+    struct rec_job job;  /* its id is owned */
+    char *cause;         /* owned; NULL: none */
+    bool is_interrupted; /* it has ended, and the next agent on its host has its work */
 };
 typedef VEC(struct pool_change) pool_changes;
 void pool_changes_fini(pool_changes *changes);
@@ -218,6 +229,14 @@ void pools_handle_response(struct pools *pools,
 /* Whether the job is listed as running although its agent or its host has stopped
  * responding. */
 bool pool_job_is_lost(const struct pool_job *job, struct mono now);
+
+/* Whether the job's trials are to wait a little longer for it, now that the first of
+ * the pool's agents has come after an outage. True only once for each loss. */
+bool pool_job_gets_grace(struct pool_job *job, struct mono now);
+/* Whether an agent that may hold results is about to connect. */
+bool pool_awaits_agent(const struct pool *pool, struct mono now);
+/* Whether one has lost its connection, and may well return. */
+bool pool_has_lost_agent(const struct pool *pool, struct mono now);
 
 /* How the job's agent is now. */
 void pool_job_seen(struct pool *pool,

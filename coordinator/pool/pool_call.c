@@ -40,8 +40,7 @@ static void put(struct pool_call *call, const char *name, uint64_t value)
 static void put_pool(struct pool_call *call, const struct pool_spec *spec)
 {
     for (size_t i = 0; i < spec->options_len; i++) {
-        vec_push(&call->env, mem_printf("WINNOW_POOL_%s=%s", spec->options[i].name,
-                                        spec->options[i].value));
+        vec_push(&call->env, pool_option_variable(&spec->options[i]));
     }
 }
 

@@ -74,6 +74,16 @@ static void change(const struct pool *pool,
     vec_push(out, made);
 }
 
+/* An agent that has exited by itself with results could not deliver them later either.
+ */
+static bool
+needs_successor(const struct pool *pool, const struct pool_job *job, struct str words)
+{
+    return !pool->leaving && job->spoke
+           && (str_starts(words, STR_LIT("interrupted"))
+               || (job->leaving && str_starts(words, STR_LIT("undelivered"))));
+}
+
 /* A job counts as failed if it exits before its agent connects, or if its agent got no
  * trial although some were waiting: its successors would do the same. Agent activity
  * before a restart is unknown. */
@@ -109,6 +119,13 @@ static void end_job(struct pool *pool,
         pool->not_before = now;
     }
     change(pool, job, JOB_ENDED, NULL, cause, out);
+    if (needs_successor(pool, job, str_from(words))) {
+        out->ptr[out->len - 1].is_interrupted = true;
+        pool->undelivered++;
+        if (job->seen && !job->worked) { /* its successor may die in the same way */
+            fail(pool, false, now);
+        }
+    }
 }
 
 /* ---- look ---- */
@@ -169,6 +186,14 @@ job_missed(struct pool *pool, struct pool_job *job, struct mono now, pool_change
     }
 }
 
+/* The agent needs time to reconnect once the outage is over. */
+static void note_reach(struct pool_job *job, bool is_reachable, struct mono now)
+{
+    job->silent_since = is_reachable && !job->unreachable ? job->silent_since : now;
+    job->reached_at = is_reachable ? now : job->reached_at;
+    job->unreachable = !is_reachable;
+}
+
 static void job_found(struct pool *pool,
                       struct pool_job *job,
                       const struct seen *seen,
@@ -195,8 +220,9 @@ static void job_found(struct pool *pool,
     if (state == JOB_WAITS && job->unobserved > 0) {
         job->unobserved--;
     }
-    job->unreachable =
-        state == JOB_RUNS && str_starts(seen->words, STR_LIT("unreachable"));
+    note_reach(job,
+               state != JOB_RUNS || !str_starts(seen->words, STR_LIT("unreachable")),
+               now);
     bool explained = (state == JOB_WAITS && words[0] != '\0') || job->unreachable;
     mem_free(job->words);
     job->words = explained ? mem_take(&words) : NULL;
@@ -214,9 +240,14 @@ static void on_look_response(struct pool *pool,
 {
     pool->look_ms =
         pool->look_ms * 2 < POOL_LOOK_MS_MAX ? pool->look_ms * 2 : POOL_LOOK_MS_MAX;
+    bool was_failing = pool->poll_error != NULL;
     mem_free(pool->poll_error);
     pool->poll_error =
         answer->ok || answer->terminated ? NULL : mem_strdup(answer->text);
+    for (size_t i = 0; (was_failing || pool->poll_error != NULL) && i < pool->jobs.len;
+         i++) {
+        pool->jobs.ptr[i]->silent_since = now;
+    }
     for (size_t i = 0; answer->ok && i < pool->jobs.len; i++) {
         struct pool_job *job = pool->jobs.ptr[i];
         struct seen seen;
@@ -259,6 +290,7 @@ static void on_ask_response(struct pool *pool,
     pool->look_ms = POOL_LOOK_MS_MIN;
     pool->look_at = mono_add_ms(now, POOL_LOOK_MS_MIN);
     if (answer->ok) {
+        pool->undelivered -= job->delivers && pool->undelivered > 0 ? 1 : 0;
         size_t len = strcspn(answer->text, "\r\n");
         change(pool, job, job->started_during_call ? JOB_RUNS : JOB_WAITS,
                mem_strndup(answer->text, len), NULL, out);

@@ -103,7 +103,7 @@ request_authorize(const struct request *request, enum verb_id id, struct err *er
     const struct request_row *verb = verb_get(id);
     /* Agents forward nothing else, and must not use a trial's rights for more. */
     if (request->who->kind == PRINCIPAL_TRIAL && id != VERB_track
-        && id != VERB_artifact_bytes) {
+        && id != VERB_artifacts && id != VERB_artifact_bytes) {
         return err_set(err, ERR_DENIED, "trials may not send the request '%s'",
                        request->verb);
     }

@@ -8,7 +8,8 @@
  *        "connect"?: for pool agents, "gives_tasks": it accepts reports}
  *   hold {"do": "poll", "command", "holder", "sweeps": ids, "adopted": ids,
  *         "cells"?: {id: true}, to hold only these of a matrix in "sweeps",
- *         "pool"?: one to add, "wait"?: until a sweep has ended or a timeout,
+ *         "pool"?: one to add, "undelivered"?: as in struct pool,
+ *         "wait"?: until a sweep has ended or a timeout,
  *         the flags of struct ev_hold, "report"?} → see hold_respond
  *   hold {"do": "report", "report"} → {"tasks"}  see coordinator/hold_tasks.h
  *   hold {"do": "project", "sweep", "cause", "project"?, "tags"?}  see STEER_PROJECT
@@ -182,7 +183,8 @@ static json_t *interrupted_sweeps(const struct coordinator *c)
     return rows;
 }
 
-static void put_holder(const struct coordinator *c, uint64_t holder, json_t *out)
+static struct holder_status
+put_holder(const struct coordinator *c, uint64_t holder, json_t *out)
 {
     struct holder_status status = engine_holder_status(c->engine, holder);
     json_put_bool(out, "present", status.is_present);
@@ -192,12 +194,15 @@ static void put_holder(const struct coordinator *c, uint64_t holder, json_t *out
     json_put_i64(out, "pending_jobs", (int64_t)status.pending_jobs);
     json_put_bool(out, "calling", status.is_calling);
     json_put_optional(out, "stuck", status.stuck);
+    json_put_i64(out, "unreachable_jobs", (int64_t)status.unreachable_jobs);
+    json_put_bool(out, "awaits_agent", status.awaits_agent);
+    return status;
 }
 
 void hold_respond(struct coordinator *c, struct hold *hold)
 {
     AUTO_JSON json_t *response = json_object();
-    put_holder(c, hold->holder, response);
+    struct holder_status status = put_holder(c, hold->holder, response);
     json_put(response, "sweeps", named_sweeps(c, hold));
     json_put(response, "adopted", adopted_sweeps(c, hold));
     hold_put_warnings(hold, response);
@@ -206,7 +211,7 @@ void hold_respond(struct coordinator *c, struct hold *hold)
     }
     json_put_i64(response, "commands", (int64_t)c->holds.list.len);
     json_put_bool(response, "receiving", uploads_are_active(c->uploads, clock_mono()));
-    staging_put_progress(c->staging, hold, response);
+    staging_put_progress(c->staging, hold, status.has_lost_agent, response);
     json_put_bool(response, "disk_full", c->disk != DISK_OK);
     json_put_bool(response, "unsaved", c->disk == DISK_BLOCKED);
     const struct pending pending = { .peer = hold->peer, .id = hold->request };
@@ -291,6 +296,7 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     const char *pool = NULL;
     const json_t *report = NULL;
     bool waits = false;
+    int64_t undelivered = 0;
     const char *name = json_read_str(r, "holder");
     struct ev_hold ev = { .command = (uint64_t)json_read_i64(r, "command"),
                           .holder = holder_id(name) };
@@ -310,6 +316,7 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     json_read_opt_bool(r, "cancel", &ev.cancels_jobs);
     json_read_opt_bool(r, "wait", &waits);
     json_read_opt_str(r, "pool", &pool);
+    json_read_opt_i64(r, "undelivered", &undelivered);
     json_read_opt_object(r, "report", &report);
     if (holds_find(c, request->session->peer) == NULL) {
         json_reader_fail(r, ERR_CLOSED, "the command has been silent for too long");
@@ -324,7 +331,9 @@ static enum err_code poll_hold(const struct request *request, struct json_reader
     }
     if (pool != NULL) {
         struct event event = coordinator_event(c, EV_POOL, 0);
-        event.as.pool = (struct ev_pool){ .text = pool, .holder = ev.holder };
+        event.as.pool = (struct ev_pool){ .text = pool,
+                                          .holder = ev.holder,
+                                          .undelivered = (uint32_t)undelivered };
         coordinator_step(c, &event);
     }
     mem_free(hold->name);

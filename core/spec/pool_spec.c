@@ -173,6 +173,11 @@ static void read_options(struct spec_map *map, struct pool_spec *spec)
     }
 }
 
+char *pool_option_variable(const struct pool_option *option)
+{
+    return mem_printf("WINNOW_POOL_%s=%s", option->name, option->value);
+}
+
 /* Of `a,b:4`: five. More jobs than that would only be refused. */
 static uint32_t places_at(const char *hosts)
 {
@@ -181,6 +186,12 @@ static uint32_t places_at(const char *hosts)
     uint64_t places = 0;
     while (str_split_next(&rest, ',', &host)) {
         uint64_t at_host = 1;
+        if (str_starts(host, STR_LIT("ssh://"))) { /* skip to its port */
+            host = str_sub(host, strlen("ssh://"), host.len);
+            size_t bracket = str_chr(host, ']');
+            host = str_sub(host, bracket < host.len ? bracket : 0, host.len);
+            host = str_sub(host, str_chr(host, ':') + 1, host.len);
+        }
         size_t colon = str_chr(host, ':');
         if (colon < host.len) {
             IGNORE_ERR(num_parse_u64(str_sub(host, colon + 1, host.len), &at_host),

@@ -22,6 +22,9 @@ struct pool_option {
     char *name, *value;
 };
 
+/* As the pool's program gets it; owned. */
+char *pool_option_variable(const struct pool_option *option) MUST_USE;
+
 struct pool_spec {
     char *name; /* its kind's, unless it is given */
     char *kind; /* slurm, kubernetes, …, or the path of a program of the site's */

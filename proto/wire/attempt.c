@@ -38,6 +38,7 @@ wire_read_log(const Winnow__Log *from, struct msg_log *out, struct err *err)
 #define ASSIGN_FIELDS(X)                                                               \
     X(IF_SET, prefetch)                                                                \
     X(IF_SET, fresh)                                                                   \
+    X(IF_SET, may_download)                                                            \
     X(IF_SET, gap_step)                                                                \
     X(ALWAYS, revision)
 

@@ -102,6 +102,14 @@ const struct unprepared *agent_lacks(const struct engine *engine,
                                      const struct agent *agent,
                                      const struct sweep *sweep);
 
+/* Notes the pool's job that the agent runs in; 0: none. */
+void agent_set_job(struct engine *engine, struct agent *agent, uint32_t job);
+/* Gives a disconnected agent one more lease, and takes its trials out of the queue. */
+void engine_await_return(struct engine *engine,
+                         struct agent *agent,
+                         const char *cause,
+                         struct effects *effects);
+
 /* ---- moves.c: runs failed trials on another node or GPU. */
 
 /* How much a failure at a place would say about the trial. */

@@ -20,7 +20,9 @@ enum evidence {
     SEEN_FAULTY_GPU = 1u << 4,
     SEEN_FAULTY_NODE = 1u << 5,
     SEEN_FAILED_ELSEWHERE = 1u << 6,
-    SEEN_PLACE_WORKS = 1u << 7 /* a trial succeeded here, and none has failed since */
+    SEEN_PLACE_WORKS = 1u << 7, /* a trial succeeded here, and none has failed since */
+    SEEN_FULL_DISK = 1u << 8,
+    SEEN_FULL_DISK_ELSEWHERE = 1u << 9
 };
 
 enum blame blame_for(unsigned evidence);

@@ -260,13 +260,54 @@ void engine_await(struct engine *engine, struct agent *agent, struct effects *ef
     engine_expect(engine, agent);
 }
 
-/* A batch system that still lists the job as running may have suspended it. Its trials
- * then lose less by waiting than by starting again. */
+void engine_await_return(struct engine *engine,
+                         struct agent *agent,
+                         const char *cause,
+                         struct effects *effects)
+{
+    if (agent->peer != 0 || list_is_empty(&agent->attempts)) {
+        return;
+    }
+    LIST_FOREACH (node, &agent->attempts) {
+        struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        if (attempt->suspect) {
+            adopt(engine, attempt, cause, effects);
+        }
+    }
+    agent->expected = true;
+    heap_update(&engine->leases, &agent->lease_node,
+                mono_add_ms(engine->now, engine->lease_ms).ns);
+}
+
+/* After an outage of the whole network, the first agent to connect must not take the
+ * trials of those that follow it. */
+static void
+await_pool(struct engine *engine, const struct agent *first, struct effects *effects)
+{
+    struct pool *pool = NULL;
+    if (pools_job(&engine->pools, first->job, &pool) == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        if (pool->jobs.ptr[i]->connected) {
+            return;
+        }
+    }
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        struct agent *other =
+            map_u64_get(&engine->job_agents, pool->jobs.ptr[i]->number);
+        if (other != NULL && pool_job_gets_grace(pool->jobs.ptr[i], engine->now)) {
+            engine_await_return(engine, other, "its network may be back", effects);
+        }
+    }
+}
+
+/* A job that is still listed as running may be suspended, or cut off. Its trials then
+ * lose less by waiting than by starting again. */
 static bool may_be_suspended(const struct engine *engine, const struct agent *agent)
 {
     const struct pool_job *job = pools_job(&engine->pools, agent->job, NULL);
-    if (job == NULL || job->state != JOB_RUNS || job->unreachable || job->leaving
-        || engine->draining
+    if (job == NULL || job->state != JOB_RUNS || job->leaving || engine->draining
         || mono_diff_ms(engine->now, agent->seen)
                >= SUSPENDED_LEASES_MAX * engine->lease_ms) {
         return false;
@@ -575,16 +616,21 @@ static void send_pending_stops(struct agent *agent, struct effects *effects)
     }
 }
 
-/* The job that a pool asked for, and that the agent runs in. */
-static void note_job(struct engine *engine, struct agent *agent, const char *name)
+void agent_set_job(struct engine *engine, struct agent *agent, uint32_t job)
 {
-    uint32_t job = pool_job_number(name, engine->home_id);
     if (agent->job != job && map_u64_get(&engine->job_agents, agent->job) == agent) {
         map_u64_del(&engine->job_agents, agent->job);
     }
     agent->job = job; /* its last one may have been queued again and run elsewhere */
     if (job != 0) {
         map_u64_set(&engine->job_agents, job, agent);
+    }
+}
+
+static void note_job(struct engine *engine, struct agent *agent, const char *name)
+{
+    agent_set_job(engine, agent, pool_job_number(name, engine->home_id));
+    if (agent->job != 0) {
         /* Running the pools visits every job, so with many it covers several hellos. */
         struct mono soon = mono_add_ms(
             engine->now, (int64_t)(map_u64_len(&engine->job_agents) / JOBS_PER_MS));
@@ -647,6 +693,7 @@ void engine_on_hello(struct engine *engine,
     };
     engine_send(effects, agent->peer, welcome);
     mend_missing(engine, agent, hello, effects);
+    await_pool(engine, agent, effects);
     if (agent->only_sweep != 0 && hello->is_alone) {
         engine_requeue_abandoned(engine, agent->only_sweep, effects);
     }
@@ -654,6 +701,12 @@ void engine_on_hello(struct engine *engine,
     LIST_FOREACH (node, &agent->attempts) {
         engine_send_limits(container_of(node, struct attempt, agent_node), effects);
     }
+}
+
+bool engine_peer_can_wait(const struct engine *engine, uint64_t peer)
+{
+    const struct agent *agent = map_u64_get(&engine->peers, peer);
+    return agent != NULL && agent->rules >= 10 && !agent->leaving;
 }
 
 /* ---- on demand ---- */

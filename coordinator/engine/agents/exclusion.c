@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* exclusion.c – agents that rest from one sweep: they could not prepare what its
- * programs need, its project or its environment, or a rule of `on_log` excluded them.
+ * programs need, their disk was full, or a rule of `on_log` excluded them.
  * Owns, in each sweep, who they are; called by apply.c, so it follows from the records.
  * Does not know what was to be prepared, or what was printed.
  *
@@ -49,10 +49,11 @@ void unprepared_note(const struct attempt *attempt, const struct record *record)
     if (i < sweep->unprepared.len && sweep->unprepared.ptr[i].excluded) {
         return;
     }
-    if (i < sweep->unprepared.len && (ran || ended->unprepared)) {
+    bool lacks_something = ended->unprepared || attempt->lacked_space;
+    if (i < sweep->unprepared.len && (ran || lacks_something)) {
         forget_at(sweep, i);
     }
-    if (ended->unprepared || excluded) {
+    if (lacks_something || excluded) {
         struct unprepared lacks = { .agent = attempt->agent,
                                     .boot = attempt->boot,
                                     .at_ms = record->time.ms,

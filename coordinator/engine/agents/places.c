@@ -237,6 +237,9 @@ unsigned attempt_evidence(const struct attempt *attempt, const struct rec_ended 
     seen |= ended->gpu_out_of_memory ? SEEN_GPU_OUT_OF_MEMORY : 0;
     seen |= ended->gpu_was_busy ? SEEN_BUSY_GPU : 0;
     seen |= attempt->has_shared_gpu ? SEEN_SHARED_GPU : 0;
+    seen |= attempt->lacked_space ? SEEN_FULL_DISK : 0;
+    const struct place *full = attempt->trial->full_node;
+    seen |= full != NULL && full != attempt->agent->node ? SEEN_FULL_DISK_ELSEWHERE : 0;
     return seen;
 }
 

@@ -373,6 +373,7 @@ static void apply_agent(struct engine *engine, const struct record *record)
     agent->host = mem_strdup(said->host);
     agent->boot = said->boot;
     agent->pid = said->pid; /* an agent that missed its welcome is recognised by it */
+    agent_set_job(engine, agent, said->pool_job);
     node_add_agent(engine, agent, said);
 }
 

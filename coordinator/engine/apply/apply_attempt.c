@@ -385,6 +385,7 @@ static enum err_code apply_ended(struct engine *engine,
     bool counts = ended->counts && cause != RETRY_CAUSE_NR;
     enum gpu_need need = attempt->has_shared_gpu ? GPU_WHOLE : GPU_FREE;
     uint32_t free_mib = attempt_free_mib(attempt);
+    attempt->lacked_space = cause_is(record->cause, CAUSE_NO_SPACE);
     places_note_end(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
         joined_take_end(attempt, record);
@@ -406,7 +407,7 @@ static enum err_code apply_ended(struct engine *engine,
                               engine->now.ns - attempt->since.ns);
     }
     engine_note_duration(engine, attempt, ended);
-    trial->lacked_space |= cause_is(record->cause, CAUSE_NO_SPACE);
+    trial->full_node = attempt->lacked_space ? agent->node : trial->full_node;
     trial->at_fault = is_at_fault(ended);
     trial->sweep->too_large_since +=
         ended->gpu_out_of_memory && ended->state == TRIAL_FAILED;

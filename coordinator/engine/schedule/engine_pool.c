@@ -5,6 +5,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 
 #include "base/base.h"
+#include "base/json.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
@@ -206,7 +207,8 @@ static void let_go_of_unused(struct engine *engine, struct effects *effects)
 {
     for (size_t i = engine->pools.list.len; i-- > 0;) {
         const struct pool *pool = engine->pools.list.ptr[i];
-        if (pool->unused && pool->jobs.len == 0) {
+        if (pool->unused && pool->jobs.len == 0
+            && (pool->undelivered == 0 || pool->stopped != NULL)) {
             emit_pool(engine, effects, &(struct rec_pool){ .pool = pool->key },
                       pool->sweep, "no file has it any more");
         }
@@ -302,9 +304,9 @@ ask(struct engine *engine, const struct pool_act *act, struct effects *effects)
         .pool = pool->key, .job = number, .state = JOB_ASKED, .size = act->size
     };
     emit_job(engine, effects, &asked, NULL);
-    call(effects, pool,
-         pool_call_make(pool, POOL_ASK, pools_job(&engine->pools, number, NULL),
-                        engine->home_id));
+    struct pool_job *job = pools_job(&engine->pools, number, NULL);
+    job->delivers = act->delivers;
+    call(effects, pool, pool_call_make(pool, POOL_ASK, job, engine->home_id));
 }
 
 static void
@@ -453,7 +455,11 @@ void engine_on_pool_response(struct engine *engine,
     bool could_poll = pool != NULL && pool->poll_error == NULL;
     pools_handle_response(&engine->pools, response, engine->now, &changes);
     for (size_t i = 0; i < changes.len; i++) {
+        struct agent *agent = map_u64_get(&engine->job_agents, changes.ptr[i].job.job);
         emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
+        if (changes.ptr[i].is_interrupted && agent != NULL) {
+            engine_await_return(engine, agent, "its agent is being restarted", effects);
+        }
     }
     pool_changes_fini(&changes);
     engine->pools_looked = false;
@@ -522,6 +528,7 @@ find_pool(const struct engine *engine, const char *name, uint64_t holder)
 /* Adding an existing name updates that pool, and lets it submit jobs again. */
 static enum err_code add_pool(struct engine *engine,
                               const struct ev_pool *ev,
+                              json_t *response,
                               struct effects *effects,
                               struct err *err)
 {
@@ -543,6 +550,7 @@ static enum err_code add_pool(struct engine *engine,
     }
     const struct pool *pool = find_pool(engine, spec->name, ev->holder);
     if (pool != NULL && pool->sweep != 0) {
+        pools_find(&engine->pools, pool->key)->undelivered = ev->undelivered;
         return err_set(err, ERR_STATE,
                        "pool '%s' is already defined in a sweep file: edit that sweep, "
                        "or choose another --name",
@@ -553,7 +561,11 @@ static enum err_code add_pool(struct engine *engine,
                              .holder = ev->holder != 0 ? ev->holder
                                        : pool != NULL  ? pool->holder
                                                        : engine->primary };
+    if (pool != NULL && !pool->leaving && strcmp(pool->text, made.text) != 0) {
+        json_put_str(response, "replaced", pool->text);
+    }
     emit_pool(engine, effects, &made, 0, ev->cause);
+    pools_find(&engine->pools, made.pool)->undelivered = ev->undelivered;
     return ERR_OK;
 }
 
@@ -652,14 +664,15 @@ void engine_on_pool(struct engine *engine,
     const struct ev_pool *ev = &event->as.pool;
     struct err err = { 0 };
     enum err_code code = ERR_OK;
+    AUTO_JSON json_t *response = json_object();
     engine->pools_looked = false;
     if (ev->verb == POOL_VERB_JOB_ENDS) {
         end_own_job(engine, ev->name, effects);
     } else if (ev->verb == POOL_VERB_ADD) {
-        code = add_pool(engine, ev, effects, &err);
+        code = add_pool(engine, ev, response, effects, &err);
     } else {
         code = change_pools(engine, ev, effects, &err);
     }
     engine_reply(effects, event->token, code,
-                 mem_strdup(code == ERR_OK ? "{}" : err.msg));
+                 code == ERR_OK ? json_dump_line(response) : mem_strdup(err.msg));
 }

@@ -286,7 +286,10 @@ struct holder_status engine_holder_status(const struct engine *engine, uint64_t 
         status.is_calling = status.is_calling || pool->busy;
         for (size_t k = 0; k < pool->jobs.len; k++) {
             status.pending_jobs += pool->jobs.ptr[k]->state == JOB_WAITS;
+            status.unreachable_jobs += pool->jobs.ptr[k]->unreachable;
         }
+        status.awaits_agent |= pool_awaits_agent(pool, engine->now);
+        status.has_lost_agent |= pool_has_lost_agent(pool, engine->now);
         if (holder_group(engine, pool->holder) == holder_group(engine, holder)) {
             may_bring_agent = may_bring_agent || pool->stopped == NULL;
             status.stuck = pool->stopped;

@@ -164,6 +164,13 @@ static bool has_no_checkpoint(const struct trial *trial)
            && !(shared && joined_has_points(joined));
 }
 
+static bool may_download(const struct trial *trial)
+{
+    return trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO
+           && trial->joined != NULL && trial->joined->holder != NULL
+           && !trial->joined->from_scratch;
+}
+
 void engine_send_assign(struct attempt *attempt, struct effects *effects)
 {
     const struct trial *trial = attempt->trial;
@@ -180,6 +187,7 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
                        .gpu_mask = attempt->gpu_mask,
                        .prefetch = attempt->prefetch,
                        .fresh = fresh,
+                       .may_download = may_download(trial),
                        .has_seed = run_seed_has_moved(trial, revision),
                        .seed = trial->seed,
                        .gap_step = continuation_gap_step(trial),
@@ -235,7 +243,7 @@ static void assign(struct engine *engine,
         promotion = trial_promotion(trial, &why);
     }
     fresh = fresh || (trial->joined != NULL && trial->joined->from_scratch);
-    if (fresh) {
+    if (fresh && !may_download(trial)) {
         strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
     }
     outdated_check(engine, agent, trial, &why, effects);

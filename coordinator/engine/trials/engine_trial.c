@@ -88,8 +88,13 @@ static void keep_started(struct engine *engine,
     struct record record = record_for(trial, report->key, REC_STARTED);
     record.seq = seq;
     record.as.started = report->started;
-    record.cause = trial->live->fresh ? trial_fresh_cause(trial) : NULL;
+    record.cause = trial->live->fresh && !report->started.resumed
+                       ? trial_fresh_cause(trial)
+                       : NULL;
     engine_emit(engine, effects, &record);
+    if (trial->attempts > 1 && !report->started.resumed) {
+        kept_files_drop_saves(engine, trial, effects);
+    }
 }
 
 /* The points from index `from` on, numbered from first_seq. */
@@ -297,15 +302,16 @@ static bool is_excused(const struct engine *engine,
                        const struct rec_ended *ended)
 {
     bool failed = ended->end == END_FAILED || ended->end == END_OOM;
-    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)
+    enum blame blame = blame_for(attempt_evidence(attempt, ended));
+    if (((failed && attempt->agent->quarantined) || blame == BLAME_NODE)
+        && ran_undisturbed(attempt->stop)
         && others_can(engine, attempt->agent, attempt->trial->sweep)) {
         return true;
     }
     return (ended->unprepared && unprepared_requeues(engine, attempt))
            || ((ended->log_actions & LOG_EXCLUDE_AGENT) != 0
                && ended->end == END_FAILED)
-           || (blame_for(attempt_evidence(attempt, ended)) == BLAME_NEIGHBOR
-               && attempt_may_await_gpu(attempt));
+           || (blame == BLAME_NEIGHBOR && attempt_may_await_gpu(attempt));
 }
 
 static void judge_end(const struct engine *engine,
@@ -464,6 +470,17 @@ static void obey_log(struct engine *engine,
     }
 }
 
+/* It lacked space again, and another node would hardly do better. */
+static bool attempt_fills_disks(const struct engine *engine,
+                                const struct attempt *attempt,
+                                const struct rec_ended *ended)
+{
+    const struct trial *trial = attempt->trial;
+    return attempt->lacked_space && trial->full_node != NULL
+           && (blame_for(attempt_evidence(attempt, ended)) == BLAME_POINT
+               || !others_can(engine, attempt->agent, trial->sweep));
+}
+
 /* Decides what becomes of the trial and records it. `ended` holds what the agent said
  * (or what was concluded about it). */
 static void end_attempt(struct engine *engine,
@@ -478,6 +495,7 @@ static void end_attempt(struct engine *engine,
     AUTO_STRBUF struct strbuf why = STRBUF_INIT(CAUSE_BYTES_MAX);
     AUTO_STRBUF struct strbuf gap = STRBUF_INIT(CAUSE_BYTES_MAX);
     attempt->steps_counted = ended.steps_counted;
+    attempt->lacked_space = cause_is(cause, CAUSE_NO_SPACE);
     continuation_see_end(engine, attempt, &ended, effects);
     engine_learn_space(engine, attempt, &ended, &why, effects);
     judge_gap(attempt, &ended, &why, &gap);
@@ -509,7 +527,7 @@ static void end_attempt(struct engine *engine,
     record.cause = why.len > 0 ? strbuf_cstr(&why) : NULL;
     record.as.ended = ended;
     bool retried = trial->retried;
-    bool lacked_space = trial->lacked_space;
+    bool fills_disks = attempt_fills_disks(engine, attempt, &ended);
     if (ended.has_value) {
         record.as.ended.results = results;
         record.as.ended.results_len = list_results(attempt, results);
@@ -530,7 +548,7 @@ static void end_attempt(struct engine *engine,
         pause_unprepared(engine, sweep, agent, cause, effects);
     }
     if (cause_is(cause, CAUSE_NO_SPACE)) {
-        kept_files_disk_full(engine, trial, lacked_space, cause, effects);
+        kept_files_disk_full(engine, trial, fills_disks, cause, effects);
     }
     obey_log(engine, trial, agent, ended.log_actions,
              text_or(cause, "a line of its output"), effects);
@@ -596,7 +614,8 @@ static struct rec_ended ended_from_report(const struct engine *engine,
     ended.gpu_mask = ended.gpu_mask != attempt->gpu_mask ? ended.gpu_mask : 0;
     /* A local checkpoint that is left behind in each job gets the trial nowhere, and
      * neither does one that the program cannot resume from. */
-    bool moved = attempt->fresh && trial_holder(attempt->trial) != NULL;
+    bool moved = attempt->fresh && !attempt->trial->resumed
+                 && trial_holder(attempt->trial) != NULL;
     /* Only its steps show that a program resumes from a directory of its own. */
     bool may_resume = trial_has_checkpoint(attempt->trial) || attempt->trial->resumed;
     ended.checkpoint_changed &= may_resume || !attempt->discards_resume;

@@ -231,6 +231,28 @@ static void drop_earlier_attempts(struct engine *engine,
     }
 }
 
+void kept_files_drop_saves(struct engine *engine,
+                           const struct trial *trial,
+                           struct effects *effects)
+{
+    if (trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO) {
+        drop_files(engine, trial, RESUME_FILES_PATTERN, 0, effects);
+    }
+}
+
+uint32_t engine_trial_rank(const struct engine *engine, uint32_t key, uint32_t number)
+{
+    const struct sweep *sweep = engine_sweep(engine, key);
+    size_t len = 0;
+    AUTO_FREE struct trial **best = sweep != NULL ? keep_best_now(sweep, &len) : NULL;
+    for (uint32_t i = 0; i < len; i++) {
+        if (best[i]->number == run_of_number(number).trial) {
+            return sweep->spec->more_len > 0 ? 0 : i;
+        }
+    }
+    return UINT32_MAX;
+}
+
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects)
@@ -238,6 +260,9 @@ void kept_files_trial_ended(struct engine *engine,
     const struct sweep *sweep = trial->sweep;
     struct ranking_draft ranking = { .first = 0 };
     drop_earlier_attempts(engine, trial, effects);
+    if (trial->state == TRIAL_FINISHED || trial->state == TRIAL_PRUNED) {
+        kept_files_drop_saves(engine, trial, effects);
+    }
     if (trials_kept(sweep) == 0) {
         return;
     }
@@ -381,7 +406,7 @@ void engine_on_files(struct engine *engine,
 
 void kept_files_disk_full(struct engine *engine,
                           const struct trial *trial,
-                          bool is_again,
+                          bool fills_disks,
                           const char *why,
                           struct effects *effects)
 {
@@ -389,8 +414,8 @@ void kept_files_disk_full(struct engine *engine,
     if (sweep->writes_to_home_disk) {
         review_all_rules(engine, sweep, 0, UINT64_MAX, effects);
     }
-    /* The trial probably fills the disk itself, so further attempts would be wasted. */
-    if (is_again && trial->state == TRIAL_QUEUED && sweep->state == SWEEP_RUNNING) {
+    /* Further attempts would be wasted. */
+    if (fills_disks && trial->state == TRIAL_QUEUED && sweep->state == SWEEP_RUNNING) {
         AUTO_FREE char *cause = mem_printf("trial %u needs more free space: %s",
                                            run_of_number(trial->number).trial, why);
         engine_set_sweep_state(engine, sweep, SWEEP_PAUSED, cause, effects);

@@ -353,6 +353,10 @@ bool keeps_work_files(const struct revision *revision);
 bool keeps_checkpoints(const struct sweep_spec *spec);
 /* Whether its files would be neither kept nor resumed if it ended as pruned now. */
 bool attempt_discards_files(const struct attempt *attempt);
+/* Deletes the archives from which another agent would resume it. */
+void kept_files_drop_saves(struct engine *engine,
+                           const struct trial *trial,
+                           struct effects *effects);
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects);
@@ -364,7 +368,7 @@ void kept_files_review(struct engine *engine,
  * second time, the sweep pauses. */
 void kept_files_disk_full(struct engine *engine,
                           const struct trial *trial,
-                          bool is_again,
+                          bool fills_disks,
                           const char *why,
                           struct effects *effects);
 void engine_on_files(struct engine *engine,

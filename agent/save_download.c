@@ -1,0 +1,210 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* save_download.c – fetches the save that another agent has sent (save_upload.c),
+ * before an attempt starts. It outlasts outages, since starting over would cost more.
+ */
+#include "agent/internal.h"
+
+#include "agent/agent_internal.h"
+#include "agent/tracking_internal.h"
+#include "base/json_reader.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "core/work_files.h"
+
+/* Small enough for the heartbeats behind it on a slow link. */
+#define PIECE_BYTES ((int64_t)1024 * 1024)
+/* A newer save is awaited while more of it arrives within this time. */
+#define STALLED_MS_MAX 15000
+#define DAMAGED_MAX    2
+
+struct save_download {
+    struct trial *trial;
+    char *dir;
+    save_download_fn done;
+    struct blob_hash hash;
+    uint64_t size;
+    struct blob_part *part; /* NULL: no save is chosen */
+    int64_t coming_bytes;   /* of a newer one, as last seen … */
+    struct mono coming_at;  /* … and since when */
+    unsigned damaged;
+    struct err err;
+};
+
+static void finish(struct save_download *self, bool has_archive)
+{
+    AUTO_FREE char *path = has_archive ? blob_path(self->dir, &self->hash) : NULL;
+    const struct err err = self->err;
+    blob_part_close(mem_take(&self->part));
+    self->done(self->trial, path, &err);
+}
+
+static void ask(struct save_download *self,
+                const char *verb,
+                const json_t *args,
+                forward_done_fn done)
+{
+    const struct forward_question question = { .serial = self->trial->serial,
+                                               .verb = verb,
+                                               .args = json_dump_line(args),
+                                               .repeatable = true,
+                                               .done = done,
+                                               .ctx = self };
+    self->trial->copying = true;
+    forward_ask(self->trial->agent->tracking->forwards, &question);
+}
+
+/* False if there is nothing to do now. After most errors, the next poll asks again. */
+static bool
+take_answer(struct save_download *self, enum err_code code, const struct strbuf *answer)
+{
+    if (trial_work_done(&self->trial->copy) == NULL) {
+        return false;
+    }
+    if (code == ERR_NOTFOUND) { /* a newer save has replaced it */
+        blob_part_close(mem_take(&self->part));
+        self->damaged++;
+    } else if (code == ERR_DENIED || code == ERR_INVALID) {
+        self->damaged = DAMAGED_MAX + 1;
+    }
+    if (code != ERR_OK && self->damaged > DAMAGED_MAX) {
+        err_set(&self->err, code, "%.*s", STR_ARG(strbuf_str(answer)));
+    }
+    return code == ERR_OK;
+}
+
+/* ---- the content ---- */
+
+static void check_run(uv_work_t *work)
+{
+    struct save_download *self = container_of(work, struct trial, copy)->download;
+    IGNORE_ERR(blob_part_finish(self->part, &self->err), "check_done reads it");
+}
+
+static void check_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = trial_work_done(work);
+    if (trial == NULL) {
+        return;
+    }
+    struct save_download *self = trial->download;
+    if (self->err.code == ERR_OK) {
+        finish(self, true);
+    } else if (self->err.code == ERR_CORRUPT && ++self->damaged <= DAMAGED_MAX) {
+        self->err = (struct err){ 0 };
+    }
+}
+
+static void on_piece(void *ctx, enum err_code code, struct strbuf *answer)
+{
+    struct save_download *self = ctx;
+    if (!take_answer(self, code, answer)) {
+        return;
+    }
+    if (answer->len == 0) {
+        err_set(&self->err, ERR_CORRUPT, "the stored file ends early");
+    } else if (blob_part_write(self->part, blob_part_have(self->part), answer->ptr,
+                               answer->len, &self->err)
+               == ERR_OK) {
+        save_download_poll(self);
+    }
+}
+
+static void fetch_more(struct save_download *self)
+{
+    struct trial *trial = self->trial;
+    uint64_t have = blob_part_have(self->part);
+    if (have < self->size) {
+        AUTO_JSON json_t *args = json_object_with("hash", self->hash.hex);
+        json_put_i64(args, "offset", (int64_t)have);
+        json_put_i64(args, "limit", PIECE_BYTES);
+        ask(self, "artifact_bytes", args, on_piece);
+        return;
+    }
+    trial->copying = true;
+    int rc = uv_queue_work(trial->agent->loop, &trial->copy, check_run, check_done);
+    ASSERT(rc == 0);
+}
+
+/* ---- choosing a save ---- */
+
+/* NULL: none has that state. Names are in the order of the saves. */
+static const json_t *newest_with_state(const json_t *files, const char *state)
+{
+    const json_t *newest = NULL;
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        const json_t *file = json_array_get(files, i);
+        if (strcmp(json_text(file, "state"), state) == 0
+            && strcmp(json_text(file, "path"), json_text(newest, "path")) > 0) {
+            newest = file;
+        }
+    }
+    return newest;
+}
+
+static bool is_arriving(struct save_download *self, const json_t *coming)
+{
+    if (self->coming_at.ns == 0 || json_int(coming, "have") != self->coming_bytes) {
+        self->coming_bytes = json_int(coming, "have");
+        self->coming_at = clock_mono();
+    }
+    return mono_diff_ms(clock_mono(), self->coming_at) < STALLED_MS_MAX;
+}
+
+static void on_list(void *ctx, enum err_code code, struct strbuf *answer)
+{
+    struct save_download *self = ctx;
+    AUTO_JSON json_t *files = NULL;
+    if (!take_answer(self, code, answer)
+        || json_parse(strbuf_cstr(answer), answer->len, &files, &self->err) != ERR_OK) {
+        return;
+    }
+    const json_t *stored = newest_with_state(files, "here");
+    const json_t *coming = newest_with_state(files, "coming");
+    if (strcmp(json_text(coming, "path"), json_text(stored, "path")) > 0
+        && is_arriving(self, coming)) {
+        return;
+    }
+    if (!blob_hash_parse(str_from(json_text(stored, "hash")), &self->hash)) {
+        finish(self, false);
+        return;
+    }
+    self->size = (uint64_t)json_int(stored, "size");
+    if (fsx_remove_tree(self->dir, &self->err) == ERR_OK
+        && blob_part_open(self->dir, &self->hash, self->size, &self->part, &self->err)
+               == ERR_OK) {
+        save_download_poll(self);
+    }
+}
+
+void save_download_poll(struct save_download *self)
+{
+    if (self->trial->copying) {
+        return;
+    }
+    if (self->trial->stopping || self->err.code != ERR_OK) {
+        finish(self, false);
+    } else if (self->part != NULL) {
+        fetch_more(self);
+    } else {
+        AUTO_JSON json_t *args = json_object_with("run", self->trial->run_id.hex);
+        json_put_str(args, "path", RESUME_FILES_DIR);
+        ask(self, "artifacts", args, on_list);
+    }
+}
+
+void save_download_start(struct trial *trial, const char *dir, save_download_fn done)
+{
+    const struct save_download self = { trial, mem_strdup(dir), .done = done };
+    trial->download = mem_dup(&self, sizeof self);
+    save_download_poll(trial->download);
+}
+
+void save_download_destroy(struct save_download *self)
+{
+    if (self != NULL) {
+        blob_part_close(self->part);
+        mem_free(self->dir);
+        mem_free(self);
+    }
+}
