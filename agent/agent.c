@@ -21,6 +21,7 @@
 #include "agent/internal.h"
 #include "agent/prepare/fetch.h"
 #include "agent/prepare/programs.h"
+#include "agent/programs.h"
 #include "agent/usage.h"
 #include "agent/wire.h"
 #include "base/limits.h"
@@ -536,44 +537,6 @@ void agent_close(struct agent *agent, void (*closed)(void *), void *closed_ctx)
 /* ---- start ------------------------------------------------------------------------
  */
 
-/* What the config leaves open. */
-struct programs {
-    char *exe;
-    char *helper;
-    char *host;
-    const char *recorder; /* borrowed; see agent_config */
-};
-
-static enum err_code programs_find(const struct agent_config *config,
-                                   struct programs *programs,
-                                   struct err *err)
-{
-    char host[256] = "unknown";
-    if (config->host != NULL) {
-        programs->host = mem_strdup(config->host);
-    } else {
-        IGNORE_ERR(gethostname(host, sizeof host - 1), "unknown then");
-        programs->host = mem_strdup(host);
-    }
-    const char *exe = config->exe_path != NULL ? config->exe_path : "/proc/self/exe";
-    enum err_code code = fsx_real_path(exe, &programs->exe, err);
-    if (code != ERR_OK) {
-        return code;
-    }
-    if (config->helper_path != NULL) {
-        return fsx_real_path(config->helper_path, &programs->helper, err);
-    }
-    const char *slash = strrchr(programs->exe, '/');
-    programs->helper =
-        mem_printf("%.*s/winnow-trial", (int)(slash - programs->exe), programs->exe);
-    return fsx_exists(programs->helper)
-               ? ERR_OK
-               : err_set(err, ERR_NOTFOUND,
-                         "cannot find the helper program '%s': install winnow-trial in "
-                         "the same directory as winnow",
-                         programs->helper);
-}
-
 static enum err_code resources_settle(struct agent *agent,
                                       const struct agent_config *config,
                                       struct err *err)
@@ -740,9 +703,7 @@ agent_open(struct agent *agent, const struct agent_config *config, struct err *e
     if (code == ERR_OK) {
         code = processes_make(agent, &programs, err);
     }
-    mem_free(programs.exe);
-    mem_free(programs.helper);
-    mem_free(programs.host);
+    programs_fini(&programs);
     return code;
 }
 

@@ -289,7 +289,8 @@ const struct verb cli_gc = {
     .summary = "Delete packages, inputs and artifacts that nothing uses",
     .text = "Files uploaded in the last hour are kept, because a new sweep may be about to\n"
             "use them. With --deleted, it first purges runs and experiments that were marked\n"
-            "as deleted, which frees their files and names.\n",
+            "as deleted, which frees their files and names. It also removes the directories\n"
+            "that SSH pools have left on their hosts, unless a sweep may need them.\n",
     .example = "  winnow gc --dry-run\n  winnow gc --deleted 30d\n",
 };
 /* clang-format on */
