@@ -393,6 +393,17 @@ void agent_note_time_limit(struct agent *agent, struct mono start)
     agent->whole_job_start = start;
 }
 
+static size_t count_programs(const struct agent *agent)
+{
+    size_t count = 0;
+    size_t pos = 0;
+    for (void *item = NULL; map_u64_next(&agent->trials, &pos, NULL, &item);) {
+        const struct trial *trial = item;
+        count += trial->started_at.ns != 0 && !trial->gone;
+    }
+    return count;
+}
+
 void agent_status(const struct agent *agent, struct agent_status *status_out)
 {
     struct agent_core_counts counts;
@@ -409,6 +420,7 @@ void agent_status(const struct agent *agent, struct agent_status *status_out)
         .held = counts.held,
         .files = counts.blobs,
         .is_uploading = counts.is_uploading,
+        .programs = count_programs(agent),
         .lease_ms = counts.lease_ms,
         .ready = counts.ready
     };

@@ -152,6 +152,7 @@ struct agent_status {
     const char *unbound; /* why trials are not bound to CPUs; NULL: they are, or were
                             not to be; borrowed */
     size_t running;      /* attempts whose program is starting or runs */
+    size_t programs;     /* of those, the ones that have started */
     size_t held;         /* all attempts not yet forgotten */
     size_t files;        /* that the coordinator does not have yet */
     bool is_uploading;   /* some of those, now or once it is connected */

@@ -31,6 +31,7 @@
 #include "client/connection/connection.h"
 #include "client/join/join.h"
 #include "client/launch/launch.h"
+#include "client/tunnel/route.h"
 #include "proto/transport_zmq.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -47,6 +48,9 @@
 #define ACCESS_MS              ((int64_t)500)
 #define ACCESS_READS_PER_LEASE 6
 #define ACCESS_ENV             "WINNOW_ACCESS"
+/* Variables instead of options, which an older winnow in an image would refuse. */
+#define TUNNEL_ENV      "WINNOW_TUNNEL"
+#define MAX_OFFLINE_ENV "WINNOW_MAX_OFFLINE"
 
 struct work {
     uv_loop_t loop;
@@ -54,6 +58,8 @@ struct work {
     struct agent *agent;
     struct zmq_hub *hub;
     char *endpoint;
+    const char *socket; /* at which a tunnel may open; NULL: none */
+    struct route route;
     char *access_path; /* of the shared access file; NULL: there is none, … */
     char *access_dir;  /* … as here */
     struct access_watch *watch;
@@ -125,6 +131,8 @@ static bool must_stay(struct work *work, const struct agent_status *status)
     return true;
 }
 
+static void choose_route(struct work *work, bool is_connected, int64_t now_ms);
+
 static void on_life(uv_timer_t *timer)
 {
     static const char *const said[LIFETIME_NR] = {
@@ -132,14 +140,20 @@ static void on_life(uv_timer_t *timer)
             "this job ends soon; signalling trials to save a checkpoint and "
             "continue elsewhere",
         [LIFETIME_IDLE] = "idle timeout reached; exiting",
+        [LIFETIME_ABANDONED] = "no coordinator has come back; exiting",
     };
     struct work *work = timer->data;
     struct agent_status status;
     agent_status(work->agent, &status);
     struct lifetime_facts facts = {
         .now_ms = clock_mono().ns / NS_PER_MS,
-        .running = status.running + (status.ready && status.is_uploading)
+        .running = status.running + (status.ready && status.is_uploading),
+        .is_offline = !status.ready && status.programs == 0
     };
+    if (work->socket != NULL && !work->closing) {
+        choose_route(work, status.ready, facts.now_ms);
+        facts.running += route_is_awaited(&work->route, facts.now_ms);
+    }
     if (lifetime_was_suspended(&work->lifetime, facts.now_ms)) {
         lifetime_resume(&work->lifetime, facts.now_ms, job_query_left_ms());
         facts.now_ms = clock_mono().ns / NS_PER_MS; /* squeue may be slow */
@@ -151,6 +165,9 @@ static void on_life(uv_timer_t *timer)
     }
     work->judged = verdict;
     output_say("%s", said[verdict]);
+    if (work->socket != NULL && !work->route.has_connected) {
+        output_say("%s was not reachable, and no tunnel has opened", work->endpoint);
+    }
     if (verdict == LIFETIME_EXIT) {
         int64_t start_ms = lifetime_whole_job_ms(&work->lifetime);
         agent_note_time_limit(work->agent, (struct mono){ start_ms * NS_PER_MS });
@@ -183,6 +200,15 @@ lifetime_begin(struct work *work, const struct opts *opts, struct err *err)
         work->lifetime.begun_ms -= job_age_in_step_ms();
     }
     opt_duration_ms(&r, OPT_LEAD_TIME, &work->lifetime.lead_ms);
+    const char *offline = environ_nonempty(MAX_OFFLINE_ENV);
+    if (offline != NULL
+        && num_parse_duration_ms(str_from(offline), &work->lifetime.offline_exit_ms)
+               != ERR_OK) {
+        return err_set(err, ERR_USAGE,
+                       "max_offline is '%s', expected a time such as 12h", offline);
+    }
+    work->socket = environ_nonempty(TUNNEL_ENV);
+    work->route.since_ms = clock_mono().ns / NS_PER_MS;
     if (left_ms == 0 && r.code == ERR_OK) {
         opt_warn_unused(opts, OPTS(OPT_LEAD_TIME),
                         "without --time or a job's time limit");
@@ -221,7 +247,8 @@ static void say_ready(struct work *work)
     agent_status(work->agent, &status);
     work->told = false;
     joined_save(&work->joined, output_say);
-    output_say("connected to %s as %s, %u slots", work->endpoint, status.agent_id,
+    output_say("connected to %s as %s, %u slots",
+               work->route.uses_tunnel ? "the tunnel" : work->endpoint, status.agent_id,
                (unsigned)status.slots);
 }
 
@@ -358,6 +385,26 @@ static enum err_code transport_open(const struct work *work,
         .linger_ms = LINGER_MS,
     };
     return transport_zmq_connect(&config, transport_out, err);
+}
+
+static void choose_route(struct work *work, bool is_connected, int64_t now_ms)
+{
+    const struct route_facts facts = { now_ms, is_connected,
+                                       !is_connected && fsx_exists(work->socket) };
+    AUTO_FREE char *tunnel = mem_printf("ipc://%s", work->socket);
+    struct transport *transport = NULL;
+    struct err err = { 0 };
+    if (!route_decide(&work->route, &facts) || strcmp(tunnel, work->endpoint) == 0) {
+        return;
+    }
+    if (transport_open(work, work->route.uses_tunnel ? tunnel : work->endpoint,
+                       &transport, &err)
+        != ERR_OK) {
+        say_trouble(work, err.msg);
+        return;
+    }
+    output_say("trying %s", work->route.uses_tunnel ? "the tunnel" : work->endpoint);
+    agent_reconnect(work->agent, transport);
 }
 
 static void on_access_read(void *ctx, const char *endpoint)

@@ -53,7 +53,7 @@ mkdir -p "$tree/lib"
 cp "$folder/build/winnow" "$folder/build/winnow-trial" LICENSE "$tree"
 cp -r packaging/completion examples "$tree"
 mkdir -p "$tree/share/winnow"
-cp -r packaging/pools "$tree/share/winnow"
+cp -r packaging/pools packaging/kubernetes "$tree/share/winnow"
 
 # Libraries of the C library itself must be those of the system.
 needs() { "$triplet-readelf" -d "$1" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'; }

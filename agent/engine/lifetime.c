@@ -55,8 +55,15 @@ enum lifetime_verdict lifetime_decide(struct lifetime *lifetime,
     if (facts->running > 0 || lifetime->idle_from_ms == 0) {
         lifetime->idle_from_ms = facts->now_ms;
     }
+    if (!facts->is_offline || lifetime->offline_from_ms == 0) {
+        lifetime->offline_from_ms = facts->now_ms;
+    }
     if (lifetime->ends_ms != 0 && facts->now_ms >= lifetime_deadline_ms(lifetime)) {
         return LIFETIME_EXIT;
+    }
+    if (lifetime->offline_exit_ms != 0
+        && facts->now_ms - lifetime->offline_from_ms >= lifetime->offline_exit_ms) {
+        return LIFETIME_ABANDONED;
     }
     if (lifetime->idle_exit_ms != 0
         && facts->now_ms - lifetime->idle_from_ms >= lifetime->idle_exit_ms) {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* lifetime.h – decides when an agent exits by itself: before its job's time limit, or
- * when it is idle.
+ * when it is idle or abandoned.
  *
  * A batch system kills whatever still runs at the end of a job, so the agent gives
  * running trials time to save. Pure. */
@@ -17,24 +17,28 @@
 /* All times use the same clock. */
 struct lifetime {
     int64_t begun_ms;
-    int64_t ends_ms;      /* of the job; 0: it has no end */
-    int64_t lead_ms;      /* between SIGTERM and ends_ms; 0: the default */
-    int64_t idle_exit_ms; /* idle timeout; 0: none */
-    int64_t idle_from_ms; /* start of the idle period; set by lifetime_decide */
-    int64_t decided_ms;   /* time of the last call of lifetime_decide */
-    int64_t lost_ms;      /* job time that passed while the agent was suspended */
+    int64_t ends_ms;         /* of the job; 0: it has no end */
+    int64_t lead_ms;         /* between SIGTERM and ends_ms; 0: the default */
+    int64_t idle_exit_ms;    /* idle timeout; 0: none */
+    int64_t offline_exit_ms; /* without a coordinator and programs; 0: no limit */
+    int64_t offline_from_ms; /* set by lifetime_decide */
+    int64_t idle_from_ms;    /* start of the idle period; set by lifetime_decide */
+    int64_t decided_ms;      /* time of the last call of lifetime_decide */
+    int64_t lost_ms;         /* job time that passed while the agent was suspended */
 };
 
 /* The agent's current state. */
 struct lifetime_facts {
     int64_t now_ms;
     size_t running;
+    bool is_offline; /* it has no connection, and runs no program */
 };
 
 enum lifetime_verdict {
     LIFETIME_CONTINUE,
-    LIFETIME_EXIT, /* stop the running trials now */
-    LIFETIME_IDLE, /* exit: the idle timeout has expired */
+    LIFETIME_EXIT,      /* stop the running trials now */
+    LIFETIME_IDLE,      /* exit: the idle timeout has expired */
+    LIFETIME_ABANDONED, /* exit, even with results */
     LIFETIME_NR
 };
 

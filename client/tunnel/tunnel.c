@@ -92,9 +92,10 @@ enum err_code tunnel_accept(const char *path, pid_t agent, struct err *err)
 {
     struct sockaddr_un address = { .sun_family = AF_UNIX };
     AUTO_FD int server = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (memccpy(address.sun_path, path, '\0', sizeof address.sun_path) == NULL) {
+    if (strlen(path) >= sizeof address.sun_path) {
         return err_set(err, ERR_USAGE, "'%s' is too long for a socket", path);
     }
+    memcpy(address.sun_path, path, strlen(path) + 1);
     unlink(path);
     if (bind(server, (struct sockaddr *)&address, sizeof address) != 0
         || listen(server, 0) != 0) {
@@ -108,6 +109,7 @@ enum err_code tunnel_accept(const char *path, pid_t agent, struct err *err)
     }
     AUTO_FD int peer = wait.revents != 0 ? accept(server, NULL, NULL) : -1;
     close(fsx_fd_take(&server));
+    unlink(path); /* see is_tunnel_open in route.h */
     if (peer >= 0
         && fsx_write_all(STDOUT_FILENO, GREETING, strlen(GREETING), err) == ERR_OK) {
         relay(STDIN_FILENO, STDOUT_FILENO, peer);

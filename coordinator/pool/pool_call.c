@@ -103,8 +103,24 @@ static void put_names(struct pool_call *call, struct pool *pool, const char *hom
             != NULL) { /* one variable for all could exceed the kernel's limit */
             vec_push(&call->env, mem_printf("WINNOW_ID_%u=%s", job->number, job->id));
         }
+        if (job->spoke) {
+            vec_push(&call->env, mem_printf("WINNOW_AGENT_%u=%s", job->number,
+                                            job->connected ? "connected" : "lost"));
+        }
         vec_push(&call->jobs, job->number);
     }
+}
+
+/* A command's pool is made anew when its sweep resumes, and its key changes. */
+static void
+put_identity(struct pool_call *call, const struct pool *pool, const char *home_id)
+{
+    char kind = pool->sweep != 0 ? 's' : pool->holder != 0 ? 'c' : 'p';
+    uint64_t owner = pool->sweep != 0    ? pool->sweep
+                     : pool->holder != 0 ? pool->holder
+                                         : pool->key;
+    vec_push(&call->env, mem_printf("WINNOW_OWNER=%.*s-%c%" PRIx64 "-%s", HOME_DIGITS,
+                                    home_id, kind, owner, pool->spec->name));
 }
 
 struct pool_call *pool_call_make(struct pool *pool,
@@ -121,6 +137,7 @@ struct pool_call *pool_call_make(struct pool *pool,
     made->program = mem_strdup(pool->spec->kind);
     vec_push(&made->words, mem_strdup(verbs[call]));
     put_pool(made, pool->spec);
+    put_identity(made, pool, home_id);
     if (job != NULL) {
         put_job(made, pool->spec, job, home_id);
         put_excluded(made, pool);

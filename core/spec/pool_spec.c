@@ -18,9 +18,11 @@
 static const struct {
     const char *kind;
     bool whole; /* a job is a whole machine, all of which its agent offers */
-    const char *keys[4];
+    const char *keys[5];
 } kinds[] = { { "slurm", false, { "partition" } },
-              { "kubernetes", false, { "image", "namespace", "secrets", "context" } },
+              { "kubernetes",
+                false,
+                { "image", "namespace", "secrets", "context", "max_offline" } },
               { "ssh", true, { "hosts" } },
               { "ray", false, { "address" } },
               { "pbs", false, { "queue" } },

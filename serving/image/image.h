@@ -23,4 +23,8 @@ enum err_code image_build(const struct image_config *config,
                           struct strbuf *deployment,
                           struct err *err) MUST_USE;
 
+/* Writes a tar archive of opt/winnow, as in an image: the running program with all its
+ * libraries except glibc. `err` must be zeroed. */
+enum err_code image_write_winnow(int fd, struct err *err) MUST_USE;
+
 #endif

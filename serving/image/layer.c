@@ -284,13 +284,12 @@ static void add_library(struct build *b, const char *name)
     }
 }
 
-void layer_add_winnow(struct build *b, size_t position)
+static void add_winnow(struct build *b, bool has_base)
 {
     AUTO_FREE char *helper = NULL;
     if (!build_ok(b) || helper_path(&helper, b->err) != ERR_OK) {
         return;
     }
-    layer_begin(b, IMAGE_WINNOW "/lib/");
     size_t first = b->nodes.len;
     add_elf(b, "/proc/self/exe", IMAGE_WINNOW "/winnow", true);
     add_file(b, helper, IMAGE_WINNOW "/winnow-trial", NULL);
@@ -304,9 +303,31 @@ void layer_add_winnow(struct build *b, size_t position)
         for (size_t k = 0; k < elf.needed_len; k++) {
             add_library(b, elf.needed[k]);
         }
-        verify_elf(b, b->nodes.ptr[i], &elf);
+        if (has_base) {
+            verify_elf(b, b->nodes.ptr[i], &elf);
+        }
     }
-    layer_end(b, position);
+}
+
+void layer_add_winnow(struct build *b, size_t position)
+{
+    if (build_ok(b)) {
+        layer_begin(b, IMAGE_WINNOW "/lib/");
+        add_winnow(b, true);
+        layer_end(b, position);
+    }
+}
+
+enum err_code image_write_winnow(int fd, struct err *err)
+{
+    const struct image_config config = { .output = "the archive" };
+    struct build b = { &config, err, fd, .sum = blob_sum_create() };
+    rootfs_add(&b, IMAGE_WINNOW "/lib", S_IFDIR | 0755);
+    add_winnow(&b, false);
+    member_add(&b, zeros, sizeof zeros);
+    blob_sum_destroy(b.sum);
+    rootfs_fini(&b);
+    return err->code;
 }
 
 void layer_add_python(struct build *b)
