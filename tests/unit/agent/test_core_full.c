@@ -57,7 +57,9 @@ static void test_it_fails_with_its_cause_in_the_end(void **state)
     }
     assert_int_equal(waited, AGENT_START_WAIT_MS);
     assert_int_equal(rig_report(&rig)->ended.end, END_FAILED);
-    assert_string_equal(rig_report(&rig)->cause, "cannot write 'p': disk full");
+    assert_string_equal(rig_report(&rig)->cause,
+                        "it failed while the agent's disk was full or over quota: "
+                        "cannot write 'p': disk full");
     rig_fini(&rig);
 }
 
