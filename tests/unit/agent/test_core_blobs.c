@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/provisional_hash.h"
+#include "core/work_files.h"
 
 #define MIB ((uint64_t)1024 * 1024)
 
@@ -306,6 +307,41 @@ static void test_refused_files_are_offered_again_at_shutdown(void **state)
     rig_fini(&rig);
 }
 
+static void test_a_deferred_file_is_offered_again_soon(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    offered(&rig, MIB);
+    have(&rig, (struct msg_blob_have){ .hash = hash('1'), .refused = ERR_AGAIN });
+    assert_int_equal(
+        rig_count(&rig, AGENT_FX_WARNING) + rig_count(&rig, AGENT_FX_BLOB_DROP), 0);
+    assert_int_equal(rig_count(&rig, AGENT_FX_BLOB_SEND), 0);
+    assert_in_range(rig_deadline_ms(&rig), 1, AGENT_BLOB_DEFERRED_MS);
+    rig_sleep(&rig, AGENT_BLOB_DEFERRED_MS);
+    assert_int_equal(rig_get(&rig, AGENT_FX_BLOB_SEND)->as.blob.len, 0);
+    rig_fini(&rig);
+}
+
+static void test_saves_go_last(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig, 2);
+    rig_ready(&rig);
+    uint64_t serial = running(&rig, 0);
+    struct agent_file save = { .blob = { hash('2'), 9 * MIB },
+                               .path = RESUME_FILES_DIR "/1.tar" };
+    rig_step(&rig, (struct agent_event){ .kind = AGENT_EV_FILES,
+                                         .serial = serial,
+                                         .as.files = { .files = &save, .len = 1 } });
+    leave(&rig, serial, '1', 9 * MIB);
+    have(&rig, (struct msg_blob_have){ .hash = hash('2') }); /* fills the window */
+    have(&rig, (struct msg_blob_have){ .hash = hash('1') });
+    have(&rig, (struct msg_blob_have){ .hash = hash('2'), .have = MIB / 2 });
+    assert_string_equal(rig_get(&rig, AGENT_FX_BLOB_SEND)->as.blob.hash, hash('1'));
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -322,6 +358,8 @@ int main(void)
         TEST(test_files_of_a_forgotten_attempt_are_dropped),
         TEST(test_shutdown_waits_while_files_get_on),
         TEST(test_refused_files_are_offered_again_at_shutdown),
+        TEST(test_a_deferred_file_is_offered_again_soon),
+        TEST(test_saves_go_last),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

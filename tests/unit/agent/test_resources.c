@@ -4,9 +4,11 @@
 #include "agent/machine/resources.h"
 #include "tests/lib/test.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
+#include "agent/host_dir.h"
 #include "agent/machine/limit_text.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
@@ -412,6 +414,29 @@ static void test_this_machine(void **state)
     assert_true(found.memory_bytes > 0);
 }
 
+static void test_jobs_divide_a_host(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *share;
+        uint32_t cpus, gib, first_gpu, gpus;
+    } rows[] = { { "1/2", 3, 12, 4, 1 }, { "2/2", 4, 12, 5, 2 }, { "1/8", 1, 3, 4, 1 },
+                 { "8/8", 1, 3, 6, 1 },  { "1/1", 7, 24, 4, 3 }, { "0/2", 7, 24, 4, 3 },
+                 { "3/2", 7, 24, 4, 3 }, { "half", 7, 24, 4, 3 } };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct resources_found found = { .cpus = 7,
+                                         .memory_bytes = 24 * GIB,
+                                         .gpus = { .len = 3, .numbers = { 4, 5, 6 } } };
+        assert_int_equal(setenv("WINNOW_HOST_SHARE", rows[i].share, 1), 0);
+        host_dir_take_share(&found);
+        assert_int_equal(found.cpus, rows[i].cpus);
+        assert_int_equal(found.memory_bytes, rows[i].gib * GIB);
+        assert_int_equal(found.gpus.numbers[0], rows[i].first_gpu);
+        assert_int_equal(found.gpus.len, rows[i].gpus);
+    }
+    assert_int_equal(unsetenv("WINNOW_HOST_SHARE"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -427,6 +452,7 @@ int main(void)
         TEST(test_jobs_of_other_batch_systems),
         TEST(test_options_win_and_all_is_told),
         TEST(test_this_machine),
+        TEST(test_jobs_divide_a_host),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

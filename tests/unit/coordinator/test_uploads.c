@@ -2,6 +2,7 @@
 /* test_uploads.c – offers and pieces of files: once each, going on where they were cut,
  * within the quota, and nothing that nobody wants. */
 #include "coordinator/files/artifact_files.h"
+#include "coordinator/files/upload_order.h"
 #include "coordinator/files/uploads.h"
 
 #include <string.h>
@@ -395,6 +396,36 @@ static void test_taking_over_from_a_stalled_sender(void **state)
     scene_fini(&scene);
 }
 
+/* Run 1 is the best of sweep 1 and run 2 the next; run 3 is of another sweep. */
+static void test_better_trials_go_first_while_they_get_on(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        int64_t at_ms;
+        uint64_t missing_of_best;
+        bool defers_second;
+    } rows[] = { { 0, 9, true },
+                 { UPLOAD_STALLED_MS - 1, 9, true },
+                 { UPLOAD_STALLED_MS, 9, false },
+                 { UPLOAD_STALLED_MS + 1, 8, true } };
+    trial_uploads before = { 0 };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        trial_uploads all = { 0 };
+        vec_push(&all, ((struct trial_upload){ 2, 1, 1, .missing_bytes = 5 }));
+        vec_push(&all, ((struct trial_upload){
+                           1, 1, 0, .missing_bytes = rows[i].missing_of_best }));
+        vec_push(&all, ((struct trial_upload){ 3, 2, 7, .missing_bytes = 5 }));
+        upload_order_decide(&all, &before, mono_from_ms(rows[i].at_ms));
+        assert_false(trial_upload_find(&all, 1)->is_deferred);
+        assert_int_equal(trial_upload_find(&all, 2)->is_deferred,
+                         rows[i].defers_second);
+        assert_false(trial_upload_find(&all, 3)->is_deferred);
+        vec_fini(&before);
+        before = all;
+    }
+    vec_fini(&before);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -409,6 +440,7 @@ int main(void)
         TEST(test_only_a_collection_removes),
         TEST(test_many_files_take_turns),
         TEST(test_taking_over_from_a_stalled_sender),
+        TEST(test_better_trials_go_first_while_they_get_on),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

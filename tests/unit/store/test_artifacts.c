@@ -240,6 +240,26 @@ static void test_says_who_is_wanted(void **state)
     home_fini(&home);
 }
 
+static void test_the_last_save_that_arrived_stays(void **state)
+{
+    UNUSED(state);
+    static const char run[] = "{\"run\": \"digits/0\", \"path\": \"winnow-resume\"}";
+    struct home home;
+    home_init(&home);
+    leave(&home, FIRST, "winnow-resume/1", '1');
+    mem_free(arrive(&home, '1'));
+    leave(&home, FIRST, "winnow-resume/2", '2');
+    leave(&home, FIRST, "winnow-resume/3", '3');
+    assert_listed(&home, run, "winnow-resume/1 here, winnow-resume/3 coming");
+    mem_free(arrive(&home, '3'));
+    leave(&home, FIRST, "model.pt", '5');
+    leave(&home, FIRST, "winnow-resume/4", '4');
+    assert_listed(&home, run, "winnow-resume/3 here, winnow-resume/4 coming");
+    assert_listed(&home, "{\"run\": \"digits/0\", \"path\": \"model.pt\"}",
+                  "model.pt coming");
+    home_fini(&home);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,6 +270,7 @@ int main(void)
         TEST(test_drops_what_is_not_kept),
         TEST(test_a_late_word_of_an_older_attempt_changes_nothing),
         TEST(test_says_who_is_wanted),
+        TEST(test_the_last_save_that_arrived_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* test_engine_unprepared.c – agents that cannot prepare a sweep's project. */
+/* test_engine_unprepared.c – agents that cannot prepare a sweep's project, or whose
+ * disk is full. */
 #include "tests/lib/engine_rig.h"
 
 #include <string.h>
 
 #include "coordinator/engine/engine_state.h"
+#include "core/cause.h"
 #include "tests/lib/test.h"
 
 #define BAD  1u /* connections */
 #define GOOD 2u
 
-#define SWEEP                                                                          \
+#define HEAD                                                                           \
     "sweep: 1\nname: s\ncommand: 'true {n}'\nobjective: {metric: acc, goal: max}\n"    \
-    "space:\n  n: {int: [0, 100000]}\nbudget: {trials: 40}\n"
+    "space:\n  n: {int: [0, 100000]}\n"
+#define SWEEP HEAD "budget: {trials: 40}\n"
 
 static size_t attempts_at(const struct rig *rig, const char *id)
 {
@@ -131,6 +134,54 @@ static void test_it_pauses_when_the_last_one_cannot_either(void **state)
     rig_fini(&rig);
 }
 
+/* Trial 0 fails where it is now; gives that agent's connection. */
+static uint64_t fill_disk(struct rig *rig)
+{
+    const struct trial *trial =
+        engine_trial(rig->engine, (struct attempt_key){ .sweep = 1 });
+    assert_non_null(trial->live);
+    struct event event = { .kind = EV_REPORT, .peer = trial->live->agent->peer };
+    event.as.report =
+        (struct report){ .key = { .sweep = 1, .attempt = trial->attempts },
+                         .first_seq = 1,
+                         .has_ended = true,
+                         .ended = { .end = END_FAILED, .exit_status = 1 },
+                         .cause = cause_text(CAUSE_NO_SPACE) };
+    rig_step(rig, event);
+    rig_advance(rig, RIG_LEASE_MS / 2);
+    return event.peer;
+}
+
+static void test_only_a_second_full_disk_is_the_trials_fault(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    for (uint64_t peer = BAD; peer <= GOOD; peer++) {
+        const char *id = peer == BAD ? "bad" : "good";
+        rig_step(
+            &rig,
+            (struct event){
+                .kind = EV_HELLO,
+                .peer = peer,
+                .as.hello = {
+                    .agent_id = id, .host = id, .boot = 1, .slots = 1, .cpus = 1 } });
+    }
+    rig_submit(&rig, HEAD "budget: {trials: 1}\nrun: {retry: {failed: 1}}\n");
+    uint64_t first = fill_disk(&rig);
+    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_RUNNING);
+    const struct trial *trial =
+        engine_trial(rig.engine, (struct attempt_key){ .sweep = 1 });
+    for (size_t cause = 0; cause < RETRY_CAUSE_NR; cause++) {
+        assert_int_equal(trial->retries[cause], 0);
+    }
+    assert_int_not_equal(fill_disk(&rig), first);
+    assert_int_equal(rig_summary(&rig, "s").state, SWEEP_PAUSED);
+    assert_non_null(
+        strstr(rig_summary(&rig, "s").cause, "trial 0 needs more free space"));
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -138,6 +189,7 @@ int main(void)
         TEST(test_others_go_on_without_the_agent),
         TEST(test_it_is_tried_where_there_is_hope),
         TEST(test_it_pauses_when_the_last_one_cannot_either),
+        TEST(test_only_a_second_full_disk_is_the_trials_fault),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

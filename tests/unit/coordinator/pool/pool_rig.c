@@ -87,6 +87,9 @@ static void record_act(struct pool_rig *rig)
         record.as.pool.stopped = true;
     }
     pool_rig_record(rig, &record);
+    if (rig->act.kind == POOL_ASK) {
+        pool_rig_job(rig, rig->asked)->delivers = rig->act.delivers;
+    }
 }
 
 enum pool_act_kind pool_rig_next(struct pool_rig *rig)

@@ -245,6 +245,22 @@ static void test_wrong_pools_of_a_sweep(void **state)
     }
 }
 
+static void test_a_port_is_no_number_of_jobs(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *hosts;
+        uint32_t max_jobs;
+    } rows[] = { { "ssh://me@a", 1 },          { "ssh://me@a:40122", 1 },
+                 { "ssh://me@a:40122:3", 3 },  { "ssh://[::1]:22", 1 },
+                 { "ssh://me@[::1]:22:2", 2 }, { "ssh://a:22,b:4,c", 6 } };
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        AUTO_FREE char *text = mem_printf("{kind: ssh, hosts: '%s'}", rows[i].hosts);
+        AUTO_POOL_SPEC struct pool_spec *spec = must(text);
+        assert_int_equal(spec->max_jobs, rows[i].max_jobs);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +270,7 @@ int main(void)
         TEST(test_many_hosts),
         TEST(test_pools_of_a_sweep),
         TEST(test_wrong_pools_of_a_sweep),
+        TEST(test_a_port_is_no_number_of_jobs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
