@@ -237,19 +237,21 @@ static void apply_status(const struct unpacker *u, const char *line)
 static enum err_code read_members(struct unpacker *u, struct err *err)
 {
     enum err_code code = ERR_OK;
+    bool is_whole = false;
     while (code == ERR_OK && tar_reader_next(&u->tar)) {
         struct strbuf *text = strcmp(u->tar.path, ORIGIN_MEMBER) == 0   ? &u->origin
                               : strcmp(u->tar.path, STATUS_MEMBER) == 0 ? &u->status
                                                                         : NULL;
         code = text != NULL ? read_member(u, -1, text, err) : make_entry(u, err);
+        is_whole = text == &u->status;
     }
     const char *lines = strbuf_cstr(&u->status);
     for (size_t at = 0; at < u->status.len; at += strlen(lines + at) + 1) {
         apply_status(u, lines + at);
     }
-    return code == ERR_OK && u->tar.error != NULL
-               ? err_set(err, ERR_CORRUPT, "%s", u->tar.error)
-               : code;
+    return code == ERR_OK && (u->tar.error != NULL || !is_whole) ? err_set(
+               err, ERR_CORRUPT, "%s", text_or(u->tar.error, "the archive ends early"))
+                                                                 : code;
 }
 
 enum err_code save_archive_unpack(struct save_archive *archive, struct err *err)
