@@ -641,8 +641,11 @@ static void date_jobs(const struct pool *pool, bool resumed, struct mono now)
 static bool next_of_pool(struct pool *pool, struct mono now, struct pool_act *out)
 {
     *out = (struct pool_act){ .pool = pool };
-    for (size_t i = 0; pool->leaving && i < pool->jobs.len; i++) {
-        pool->jobs.ptr[i]->leaving = true;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        struct pool_job *job = pool->jobs.ptr[i];
+        /* A slow call or an outage can delay `back` until the agent has trials. */
+        bool stays = job->awaited && !job->told && !pool->busy;
+        job->leaving = pool->leaving || (job->leaving && !stays);
     }
     if (pool->leaving && pool->jobs.len == 0) {
         out->kind = POOL_DROP;

@@ -426,6 +426,24 @@ static void test_answers_for_a_pool_that_is_gone(void **state)
     pool_rig_fini(&rig);
 }
 
+static void test_a_surplus_job_stays_once_it_has_trials(void **state)
+{
+    UNUSED(state);
+    for (int has_trials = 0; has_trials < 2; has_trials++) {
+        struct pool_rig rig;
+        begin(&rig);
+        assert_int_equal(pool_rig_next(&rig), POOL_ASK);
+        pool_rig_wait(&rig, 0);
+        assert_int_equal(pool_rig_pass(&rig, 2 * POOL_SURPLUS_MS), NO_ACT);
+        assert_true(pool_rig_job(&rig, 1)->leaving);
+        pool_rig_agent(&rig, 1, true, has_trials);
+        pool_rig_job(&rig, 1)->awaited = has_trials;
+        pool_rig_said(&rig, true, "17\n");
+        assert_int_equal(pool_rig_next(&rig), has_trials ? NO_ACT : POOL_BACK);
+        pool_rig_fini(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -449,6 +467,7 @@ int main(void)
         TEST(test_a_job_whose_agent_is_lost_is_replaced),
         TEST(test_an_unreachable_host_holds_no_trial),
         TEST(test_answers_for_a_pool_that_is_gone),
+        TEST(test_a_surplus_job_stays_once_it_has_trials),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
