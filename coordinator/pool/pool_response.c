@@ -79,7 +79,7 @@ static void change(const struct pool *pool,
 static bool
 needs_successor(const struct pool *pool, const struct pool_job *job, struct str words)
 {
-    return !pool->leaving && job->spoke
+    return !pool->leaving && (job->spoke || job->delivers)
            && (str_starts(words, STR_LIT("interrupted"))
                || (job->leaving && str_starts(words, STR_LIT("undelivered"))));
 }

@@ -111,6 +111,18 @@ static void test_a_command_waits_only_so_long_for_a_host(void **state)
     pool_rig_fini(&rig);
 }
 
+static void test_a_delivery_that_dies_before_it_connects(void **state)
+{
+    UNUSED(state);
+    struct pool_rig rig;
+    begin(&rig);
+    pool_rig_look(&rig, ENDED("interrupted"));
+    assert_int_equal(pool_rig_ask(&rig), 2);
+    pool_rig_look(&rig, "winnow-0-2\tended\ta/2\tinterrupted\n");
+    assert_int_equal(pool_rig_pass(&rig, LONG_MS), POOL_ASK);
+    pool_rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -119,6 +131,7 @@ int main(void)
         TEST(test_a_delivery_is_asked_for_until_it_is_accepted),
         TEST(test_one_grace_for_each_loss),
         TEST(test_a_command_waits_only_so_long_for_a_host),
+        TEST(test_a_delivery_that_dies_before_it_connects),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
