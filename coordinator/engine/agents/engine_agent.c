@@ -279,25 +279,38 @@ void engine_await_return(struct engine *engine,
                 mono_add_ms(engine->now, engine->lease_ms).ns);
 }
 
+static bool has_connected_job(const struct pool *pool)
+{
+    bool found = false;
+    for (size_t i = 0; i < pool->jobs.len && !found; i++) {
+        found = pool->jobs.ptr[i]->connected;
+    }
+    return found;
+}
+
 /* After an outage of the whole network, the first agent to connect must not take the
- * trials of those that follow it. */
+ * trials of those that follow it. They may be in another pool, because a job serves
+ * all sweeps. */
 static void
 await_pool(struct engine *engine, const struct agent *first, struct effects *effects)
 {
-    struct pool *pool = NULL;
-    if (pools_job(&engine->pools, first->job, &pool) == NULL) {
+    struct pool *own = NULL;
+    if (pools_job(&engine->pools, first->job, &own) == NULL || has_connected_job(own)) {
         return;
     }
-    for (size_t i = 0; i < pool->jobs.len; i++) {
-        if (pool->jobs.ptr[i]->connected) {
-            return;
-        }
+    bool is_first_of_all = true;
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        is_first_of_all &= !has_connected_job(engine->pools.list.ptr[i]);
     }
-    for (size_t i = 0; i < pool->jobs.len; i++) {
-        struct agent *other =
-            map_u64_get(&engine->job_agents, pool->jobs.ptr[i]->number);
-        if (other != NULL && pool_job_gets_grace(pool->jobs.ptr[i], engine->now)) {
-            engine_await_return(engine, other, "its network may be back", effects);
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        const struct pool *pool = engine->pools.list.ptr[i];
+        for (size_t k = 0; (pool == own || is_first_of_all) && k < pool->jobs.len;
+             k++) {
+            struct pool_job *job = pool->jobs.ptr[k];
+            struct agent *other = map_u64_get(&engine->job_agents, job->number);
+            if (other != NULL && pool_job_gets_grace(job, engine->now)) {
+                engine_await_return(engine, other, "its network may be back", effects);
+            }
         }
     }
 }

@@ -716,6 +716,40 @@ static void test_a_refused_job_is_polled_twice_after_a_restart(void **state)
     rig_fini(&rig);
 }
 
+static void test_the_first_agent_after_an_outage_takes_no_trial(void **state)
+{
+    UNUSED(state);
+    static const char *const pools[] = {
+        "{kind: ssh, hosts: 'a,b', slots: 1}",
+        "{kind: ssh, hosts: a, slots: 1}, {kind: ssh, name: b, hosts: b, slots: 1}"
+    };
+    for (size_t i = 0; i < ARRAY_LEN(pools); i++) {
+        AUTO_FREE char *text =
+            mem_printf(HEAD "budget: {trials: 2}\npools: [%s]\n", pools[i]);
+        struct rig rig;
+        size_t answered = 0;
+        begin(&rig, NULL, text);
+        serve(&rig, &answered, 0);
+        hello(&rig, 3, "a", "winnow-00000000-1");
+        serve(&rig, &answered, POOL_TICK_MS);
+        hello(&rig, 4, "b", "winnow-00000000-2");
+        struct attempt_key key = running_at(&rig, "b");
+        rig_started(&rig, 4, key, 1);
+        wait_beside_idle_agent(&rig, &answered,
+                               "winnow-00000000-1\truns\t17\tunreachable\n"
+                               "winnow-00000000-2\truns\t17\tunreachable\n",
+                               (int64_t)24 * RIG_LEASE_MS);
+        const struct trial *trial = engine_trial(rig.engine, key);
+        assert_int_equal(trial->state, TRIAL_QUEUED);
+        hello(&rig, 5, "a", "winnow-00000000-1");
+        assert_int_equal(trial->state, TRIAL_RUNNING);
+        assert_int_equal(trial->attempts, 1);
+        wait_beside_idle_agent(&rig, &answered, "", RIG_LEASE_MS + 2000);
+        assert_int_equal(trial->state, TRIAL_QUEUED);
+        rig_fini(&rig);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -743,6 +777,7 @@ int main(void)
         TEST(test_a_late_job_takes_the_trials_of_a_quicker_sweep),
         TEST(test_the_reason_to_wait),
         TEST(test_a_refused_job_is_polled_twice_after_a_restart),
+        TEST(test_the_first_agent_after_an_outage_takes_no_trial),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
