@@ -33,7 +33,7 @@ struct bundles {
 struct bundles *bundles_create(struct sim *sim)
 {
     struct rng rng = sim_stream(sim, "bundles", 0);
-    if (!rng_chance(&rng, 0.4)) {
+    if (!rng_chance(&rng, 0.4) || sim->plan.hosts) {
         return NULL;
     }
     struct bundles *bundles = mem_alloc(sizeof *bundles);

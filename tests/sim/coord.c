@@ -612,6 +612,7 @@ void coord_receive(struct sim *sim,
     static const uint8_t bytes[AGENT_LOG_PIECE_MAX];
     struct event event;
     sim->coord->heard_ns[node] = sim->now_ns;
+    oracle_host_heard(sim, node, packet->kind == PACKET_HELLO);
     switch (packet->kind) {
     case PACKET_HELLO:
         TRACE(sim, "hello of agent %llu boot %llu over link %llu, holding %llu", node,
@@ -689,7 +690,8 @@ void coord_check_leases(struct sim *sim)
         int64_t leases = sim->plan.jobs && node > 0 ? 10 : 1;
         int64_t most_ns = (leases * SIM_LEASE_MS + LEASE_SLACK_MS) * NS_PER_MS;
         int64_t silent_ns = sim->now_ns - coord->heard_ns[node];
-        if (silent_ns >= most_ns && sim->now_ns - coord->well_since_ns >= most_ns) {
+        if (silent_ns >= most_ns && sim->now_ns - coord->well_since_ns >= most_ns
+            && !oracle_lease_is_extended(sim, node, SIM_LEASE_MS + LEASE_SLACK_MS)) {
             oracle_silent(sim, node, silent_ns / NS_PER_MS);
         }
     }

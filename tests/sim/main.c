@@ -8,6 +8,7 @@
  *     --wire                             messages as bytes for every seed
  *     --jobs                             agents in jobs of a batch system for every
  * seed
+ *     --hosts                          jobs on hosts with outages for every seed
  *     --commands                       sweeps held by commands for every seed
  *     --matrix                         an edited matrix for every seed
  *     --expect-caught                    succeed if one of the seeds fails
@@ -41,7 +42,7 @@ static int usage(void)
 {
     fprintf(stderr, "usage: winnow-sim [--seed N | --seeds A..B] [--verbose] "
                     "[--without FAULT] [--store] [--wire] [--jobs] [--commands] "
-                    "[--matrix] "
+                    "[--hosts] [--matrix] "
                     "[--expect-caught] [--seconds S]\nfaults:");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         fprintf(stderr, " %s", fault_name((enum fault)fault));
@@ -112,6 +113,8 @@ static bool parse(int argc, char **argv, struct options *options)
             options->mask |= PLAN_WIRE;
         } else if (strcmp(argv[i], "--jobs") == 0) {
             options->mask |= PLAN_JOBS;
+        } else if (strcmp(argv[i], "--hosts") == 0) {
+            options->mask |= PLAN_HOSTS;
         } else if (strcmp(argv[i], "--commands") == 0) {
             options->mask |= PLAN_COMMANDS;
         } else if (strcmp(argv[i], "--matrix") == 0) {
@@ -175,10 +178,11 @@ static void explain(uint64_t seed, uint64_t mask, const char *failure)
             printf(" %s", fault_name((enum fault)fault));
         }
     }
-    printf("\n  again: winnow-sim --seed %llu%s%s%s%s%s", (unsigned long long)seed,
+    printf("\n  again: winnow-sim --seed %llu%s%s%s%s%s%s", (unsigned long long)seed,
            (mask & PLAN_STORE) != 0 ? " --store" : "",
            (mask & PLAN_WIRE) != 0 ? " --wire" : "",
            (mask & PLAN_JOBS) != 0 ? " --jobs" : "",
+           (mask & PLAN_HOSTS) != 0 ? " --hosts" : "",
            (mask & PLAN_COMMANDS) != 0 ? " --commands" : "",
            (mask & PLAN_MATRIX) != 0 ? " --matrix" : "");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {

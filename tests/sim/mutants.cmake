@@ -321,12 +321,12 @@ mutant(due_pause_starts_trials coordinator/engine/schedule/sched.c
 
 # Failures cost no try at an agent that is quarantined, and only there.
 mutant(failures_forgiven coordinator/engine/trials/engine_trial.c
-  [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]
-  [==[    if (failed && attempt->agent->node->failures.len > 2 && ran_undisturbed(attempt->stop)]==])
+  [==[(failed && attempt->agent->quarantined)]==]
+  [==[(failed && attempt->agent->node->failures.len > 2)]==])
 
 mutant(failures_aside_cost_tries coordinator/engine/trials/engine_trial.c
-  [==[    if (failed && attempt->agent->quarantined && ran_undisturbed(attempt->stop)]==]
-  [==[    if (failed && attempt->agent->quarantined && attempt->stop == STOP_CANCELLED]==]
+  [==[(failed && attempt->agent->quarantined)]==]
+  [==[(failed && attempt->agent->quarantined && attempt->stop == STOP_CANCELLED)]==]
   --seeds 47..1046)
 
 # Nor do they pause the sweep, while another agent can still tell whose fault they are.
@@ -413,3 +413,16 @@ mutant(cell_keeps_labels coordinator/engine/cells.c
 mutant(replaced_cell_runs_again core/spec/cell_match.c
   [==[if (stored != NULL && stored->same == NULL)]==]
   [==[if (stored != NULL && stored->same == NULL && stored->is_current)]==] --matrix)
+
+# Hosts with outages.
+mutant(outage_counts_as_silence coordinator/pool/pool_response.c
+  [==[job->silent_since = is_reachable && !job->unreachable ? job->silent_since : now;]==]
+  [==[]==] --hosts)
+
+mutant(first_agent_takes_all coordinator/engine/agents/engine_agent.c
+  [==[    await_pool(engine, agent, effects);]==]
+  [==[]==] --hosts)
+
+mutant(no_successor coordinator/pool/pool_response.c
+  [==[if (needs_successor(pool, job, str_from(words))) {]==]
+  [==[if (false) {]==] --hosts)

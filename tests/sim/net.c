@@ -18,6 +18,7 @@
 #include "tests/sim/coord.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/outage.h"
 
 /* One direction of a connection, first in first out. */
 struct pipe {
@@ -390,7 +391,8 @@ void net_to_agent(struct sim *sim, uint64_t link, const struct message *message)
 uint64_t net_connect(struct sim *sim, size_t node)
 {
     struct net *net = sim->net;
-    if (net->cut_until_ns[node] > sim->now_ns || !coord_is_up(sim->coord)) {
+    if (net->cut_until_ns[node] > sim->now_ns || outage_cuts(sim, node)
+        || !coord_is_up(sim->coord)) {
         return 0;
     }
     struct link *link = mem_alloc(sizeof *link);

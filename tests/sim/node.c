@@ -19,6 +19,7 @@
 #include "tests/sim/coord.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/outage.h"
 #include "tests/sim/prep.h"
 #include "tests/sim/proc.h"
 #include "tests/sim/site.h"
@@ -226,6 +227,7 @@ static void node_die(struct sim *sim, struct node *node)
         }
     }
     disk_dies(sim, node);
+    outage_agent_ended(sim, node->index, node->left, sim_spool_live(node->spool) > 0);
     agent_core_destroy(node->core);
     node->core = NULL;
     node->up = false;

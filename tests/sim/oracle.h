@@ -71,6 +71,34 @@ bool oracle_has_pool(const struct sim *sim);
  */
 bool oracle_jobs_at_rest(const struct sim *sim);
 
+/* oracle_hosts.c: the coordinator hears the agent. */
+void oracle_host_heard(struct sim *sim, size_t node, bool is_hello);
+/* A silent agent gets one more lease when another agent of a pool returns, and when its
+ * job ends with something left on its host. */
+bool oracle_lease_is_extended(const struct sim *sim, size_t node, int64_t by_ms);
+/* The coordinator hears that the job on the host runs, or that it has ended. */
+void oracle_host_polled(struct sim *sim, size_t node, bool is_reachable);
+void oracle_host_job_ended(struct sim *sim,
+                           size_t node,
+                           uint32_t job,
+                           const char *words);
+/* … that the pool with this key has another job. */
+void oracle_job_accepted(struct sim *sim, uint32_t key);
+/* It calls `back` for the job on the host. */
+void oracle_host_cancelled(struct sim *sim, size_t node);
+/* with_all_others: nobody can take the host's trials, so they must not be repeated. */
+void oracle_host_cut(struct sim *sim, size_t node, bool with_all_others);
+void oracle_host_agent_ended(struct sim *sim,
+                             size_t node,
+                             bool exited,
+                             bool has_results);
+/* The pool that must start a job for the results on the host; 0: none. Fails if that
+ * takes too long. */
+uint32_t oracle_owing_pool(struct sim *sim, size_t node);
+/* The pool has stopped, or its job went elsewhere because the host was not available.
+ */
+void oracle_host_passed_over(struct sim *sim, uint32_t pool, size_t node);
+
 /* oracle_holds.c: a coordinator starts, so all holds have ended. */
 void oracle_holds_reset(struct sim *sim);
 /* The sweep is kept for a command, and loses its adopter. */

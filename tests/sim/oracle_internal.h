@@ -44,6 +44,7 @@ struct o_attempt {
     bool left;     /* its program's exit is in the shared directory, not recorded, and
                       wanted */
     bool untidy;   /* its reports may be lost or repeated within a connection */
+    bool must_survive; /* it was running when everything was cut off */
     enum stop_reason stop;
     int64_t stop_step;
     int32_t stop_rung;   /* of the rule that stopped it; -1: none */
@@ -133,13 +134,25 @@ struct o_pool {
     uint32_t sweep;
     uint32_t max_jobs;
     bool proven, stopped, gone;
-    uint64_t life;  /* of the coordinator that asked last … */
-    unsigned asked; /* … and how often it did, since the pool was changed */
+    uint64_t life;        /* of the coordinator that asked last … */
+    unsigned asked;       /* … and how often it did, since the pool was changed */
+    unsigned directories; /* that its jobs have left, less the jobs since */
 };
 
 struct o_job {
     uint32_t pool;
-    bool asked, ended;
+    bool asked, spoke, ended;
+};
+
+struct o_host {
+    int64_t silent_since_ms; /* while it could be reached */
+    bool was_silent;         /* for long enough, at the last poll */
+    int64_t extended_ms;     /* see oracle_lease_is_extended */
+    bool is_up;              /* its agent has said hello, and lives */
+    bool has_results;        /* in the spool of the agent that ended last */
+    uint32_t owing_pool;     /* see oracle_owing_pool */
+    uint64_t owing_life;     /* of the coordinator that was told … */
+    int64_t owing_since_ms;  /* … then */
 };
 
 /* The last accepted poll of a connected command. */
@@ -164,6 +177,7 @@ struct oracle {
     VEC(struct o_sweep *) sweeps;          /* key - 1 */
     VEC(struct o_pool) pools;              /* key - 1 */
     VEC(struct o_job) jobs;                /* number - 1 */
+    struct o_host hosts[SIM_AGENTS_MAX];
     struct o_holds holds;
 };
 
@@ -248,6 +262,7 @@ bool oracle_is_hopeless(struct sim *sim, struct attempt_key key);
 void oracle_nobody_goes_on(struct sim *sim, uint32_t key);
 /* The attempt before one that is assigned. */
 void oracle_check_not_stranded(struct sim *sim, const struct o_attempt *attempt);
+void oracle_check_not_repeated(struct sim *sim, const struct o_attempt *attempt);
 /* Assigned, not ended, not suspect, and nobody came after it. */
 bool oracle_is_current(struct sim *sim, const struct o_attempt *attempt);
 

@@ -46,6 +46,9 @@ void oracle_pool(struct sim *sim, const struct record *record)
     }
     struct o_pool *pool = pool_of(sim, said->pool);
     pool->stopped = said->stopped;
+    for (size_t node = 0; said->stopped && node < sim->nodes.len; node++) {
+        oracle_host_passed_over(sim, said->pool, node);
+    }
     pool->asked = 0;
     pool->gone = said->text == NULL;
     SIM_CHECK(sim, !pool->gone || !has_open_job(oracle, said->pool),
@@ -81,7 +84,8 @@ void oracle_job(struct sim *sim, const struct record *record)
     if (said->state == JOB_ASKED && record->cause == NULL) { /* else it was refused */
         SIM_CHECK(sim, said->job == oracle->jobs.len + 1,
                   "jobs: number %u is given again", said->job);
-        SIM_CHECK(sim, is_needed(oracle, pool), "jobs: %u is for nobody", said->job);
+        SIM_CHECK(sim, is_needed(oracle, pool) || pool->directories > 0,
+                  "jobs: %u is for nobody", said->job);
         vec_push(&oracle->jobs, ((struct o_job){ .pool = said->pool }));
         return;
     }
@@ -90,6 +94,7 @@ void oracle_job(struct sim *sim, const struct record *record)
     struct o_job *job = &oracle->jobs.ptr[said->job - 1];
     SIM_CHECK(sim, !job->ended, "jobs: %u has ended already", said->job);
     pool->proven = pool->proven || said->spoke;
+    job->spoke = job->spoke || said->spoke;
     job->ended = said->state == JOB_ENDED;
     SIM_CHECK(sim, !job->ended || !sim_site_is_alive(sim, said->job),
               "jobs: %u is given up, and the site has it", said->job);

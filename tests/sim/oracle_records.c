@@ -363,6 +363,7 @@ static void on_assigned(struct sim *sim, const struct record *record)
     oracle_check_pause_not_due(sim, record);
     oracle_check_taker(sim, record);
     oracle_check_not_stranded(sim, old);
+    oracle_check_not_repeated(sim, old);
     struct o_attempt *attempt = oracle_attempt(sim->oracle, record->key);
     check_folder(sim, record);
     attempt->fresh = record->as.assigned.fresh;

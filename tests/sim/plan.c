@@ -51,7 +51,8 @@ static void take_machines(struct sim *sim, uint64_t faults_mask)
     struct plan *plan = &sim->plan;
     struct rng own = sim_stream(sim, "jobs", 0);
     bool drawn = rng_chance(&own, 0.1);
-    plan->jobs = !plan->handed_on && (drawn || (faults_mask & PLAN_JOBS) != 0);
+    plan->jobs =
+        !plan->handed_on && (drawn || (faults_mask & (PLAN_JOBS | PLAN_HOSTS)) != 0);
     if (!plan->jobs) {
         return;
     }
@@ -62,6 +63,23 @@ static void take_machines(struct sim *sim, uint64_t faults_mask)
         plan->agents[i] = (struct plan_agent){ .slots = plan->job_slots,
                                                .gpus = 3,
                                                .spool_bytes_max = 1u << 26 };
+    }
+}
+
+static void plan_hosts(struct sim *sim, uint64_t faults_mask)
+{
+    struct plan *plan = &sim->plan;
+    struct rng own = sim_stream(sim, "hosts", 0);
+    bool drawn = rng_chance(&own, 0.3) && (faults_mask & PLAN_JOBS) == 0;
+    plan->hosts = plan->jobs && (drawn || (faults_mask & PLAN_HOSTS) != 0);
+    if (!plan->hosts) {
+        return;
+    }
+    plan->look_fails = rng_chance(&own, 0.3);
+    plan->only_outages = rng_chance(&own, 0.3);
+    if (plan->only_outages) {
+        plan->faults &= UINT32_C(1) << FAULT_TRIALS;
+        plan->faults_ms += 900 * MS_PER_S; /* for the longest outage */
     }
 }
 
@@ -107,11 +125,12 @@ void plan_make(struct sim *sim, uint64_t faults_mask)
     plan->commit_ms_max = rng_chance(&rng, 0.3) ? 200 : 15;
     plan_agents(plan, &rng);
     own = sim_stream(sim, "handed on", 0);
-    plan->handed_on = rng_chance(&own, 0.2);
+    plan->handed_on = rng_chance(&own, 0.2) && (faults_mask & PLAN_HOSTS) == 0;
     if (plan->handed_on) {
         hand_on(plan, faults_mask);
     }
     take_machines(sim, faults_mask);
+    plan_hosts(sim, faults_mask);
     own = sim_stream(sim, "user slots", 0);
     plan->user_slots = rng_chance(&own, 0.2) ? (uint32_t)rng_between(&own, 2, 6) : 0;
     own = sim_stream(sim, "nodes", 0);

@@ -62,6 +62,8 @@ enum fault {
 /* A user edits a matrix in every run that allows one, or else in none. */
 #define PLAN_MATRIX    (UINT64_C(1) << 33)
 #define PLAN_NO_MATRIX (UINT64_C(1) << 34)
+/* The jobs run on hosts that have outages, in every run. */
+#define PLAN_HOSTS (UINT64_C(1) << 35)
 static_assert(FAULT_NR <= 29, "faults and plans share the bits of a mask");
 
 struct plan_agent {
@@ -86,6 +88,9 @@ struct plan {
     bool handed_on; /* one sweep, held by `parallel`, of trials longer than a lease */
     bool jobs;      /* all agents but the first live in jobs (site.h) … */
     uint32_t job_slots; /* … of so many slots */
+    bool hosts;         /* the jobs run on hosts (outage.h) … */
+    bool only_outages;  /* … to which nothing else happens */
+    bool look_fails;    /* … while all of them are cut off */
     bool commands;  /* all agents but the first belong to commands (commands.h) … */
     bool on_demand; /* … which also start the coordinator */
     bool matrix;    /* a user also edits and runs a matrix (matrix.h) */

@@ -16,6 +16,7 @@
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/outage.h"
 #include "tests/sim/prep.h"
 #include "tests/sim/site.h"
 #include "tests/sim/workload.h"
@@ -194,6 +195,7 @@ static void sim_start(struct sim *sim)
     workload_start(sim);
     sim_site_start(sim);
     faults_start(sim);
+    outages_start(sim);
 }
 
 static bool at_rest(struct sim *sim)

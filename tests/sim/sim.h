@@ -89,6 +89,20 @@ struct sim_posted {
     int64_t step;
 };
 
+/* What the last agent on a host has left there; the next job prefers the greatest. */
+enum host_left {
+    LEFT_NOTHING,
+    LEFT_UNDELIVERED,
+    LEFT_INTERRUPTED
+};
+
+/* See outage.h. */
+struct sim_hosts {
+    int64_t cut_until_ms[SIM_AGENTS_MAX];
+    int64_t hidden_until_ms;
+    enum host_left left[SIM_AGENTS_MAX];
+};
+
 struct sim {
     uint64_t seed;
     struct plan plan;
@@ -109,6 +123,7 @@ struct sim {
     struct bundles *bundles;   /* NULL: there is no shared directory */
     struct commands *commands; /* NULL: the coordinator holds all sweeps */
     struct sim_matrix *matrix; /* NULL: there is none */
+    struct sim_hosts hosts;
     struct workload *workload;
     VEC(struct sim_posted) posted;
     struct oracle *oracle;

@@ -11,6 +11,7 @@
 #include "tests/sim/coord.h"
 #include "tests/sim/node.h"
 #include "tests/sim/oracle.h"
+#include "tests/sim/outage.h"
 #include "tests/sim/workload.h"
 
 #define IDLE_MS       30000  /* an agent without a trial ends */
@@ -39,6 +40,11 @@ struct sim_job {
     bool missing;    /* the last list was without it */
     bool requeued;   /* it is preempted: it goes back to the queue */
     int64_t idle_ms; /* its agent is, since then; 0: it is not */
+    /* On hosts: */
+    const char *last_words; /* PLACE_OVER */
+    bool is_listed_as_over; /* which frees its host */
+    bool is_unreachable;    /* in the last list */
+    bool is_cancelled;      /* `back` was called, with whatever result */
 };
 
 /* A process of the site's program. */
@@ -79,6 +85,14 @@ struct sim_site *sim_site_create(struct sim *sim)
     }
     site->pool = mem_printf("{kind: slurm, max_jobs: %d, slots: %u}",
                             (int)rng_between(&site->rng, 1, 8), sim->plan.job_slots);
+    if (sim->plan.hosts) {
+        site->refuses = false;
+        site->machines = sim->plan.agents_len - 1;
+        mem_free(site->pool);
+        site->pool = mem_printf("{kind: ssh, hosts: 'h:%zu', max_jobs: %d, slots: %u}",
+                                site->machines, (int)rng_between(&site->rng, 1, 5),
+                                sim->plan.job_slots);
+    }
     site->section = mem_printf("pools: [%s]\n", site->pool);
     return site;
 }
@@ -177,13 +191,19 @@ static bool trouble(struct sim *sim, double probability)
            && plan_has(&sim->plan, FAULT_SITE);
 }
 
+static bool queue_trouble(struct sim *sim, double probability)
+{
+    return !sim->plan.hosts && trouble(sim, probability);
+}
+
 static void job_over(struct sim *sim, struct sim_job *job)
 {
     TRACE(sim, "job %llu is over", job->number);
     job->place = PLACE_OVER;
     job->turn++;
     job->over_ms = sim_now_ms(sim);
-    job->purged = trouble(sim, 0.3);
+    job->purged = queue_trouble(sim, 0.3);
+    job->last_words = outage_last_words(sim, job->node);
 }
 
 static void on_turn(struct sim *sim, uint64_t number, uint64_t turn);
@@ -206,6 +226,20 @@ static size_t free_machine(const struct sim *sim)
         }
     }
     return 0;
+}
+
+/* The hosts on which nothing runs, as far as the pool program knows (bits). */
+static unsigned unused_hosts(const struct sim *sim)
+{
+    unsigned unused = 0;
+    for (size_t node = 1; node <= sim->site->machines; node++) {
+        unused |= node_boot(sim, node) == 0 ? 1u << node : 0;
+    }
+    for (size_t i = 0; i < sim->site->jobs.len; i++) {
+        const struct sim_job *job = sim->site->jobs.ptr[i];
+        unused &= job->is_listed_as_over ? ~0u : ~(1u << job->node);
+    }
+    return unused;
 }
 
 /* ---- a job that runs ---- */
@@ -259,7 +293,7 @@ static void job_start(struct sim *sim, struct sim_job *job, size_t node)
 {
     TRACE(sim, "job %llu starts on machine %llu", job->number, node);
     job->turn++;
-    if (trouble(sim, 0.1)) { /* a module is missing */
+    if (queue_trouble(sim, 0.1)) { /* a module is missing */
         job_over(sim, job);
         return;
     }
@@ -267,7 +301,7 @@ static void job_start(struct sim *sim, struct sim_job *job, size_t node)
     job->node = node;
     job->idle_ms = 0;
     job->requeued = false;
-    if (trouble(sim, 0.3)) {
+    if (queue_trouble(sim, 0.3)) {
         sim_in_ms(sim, rng_between(&sim->site->rng, 2000, 300000), on_preempted,
                   job->number, job->turn);
     }
@@ -295,7 +329,8 @@ void sim_site_agent_died(struct sim *sim, size_t node, bool power)
     if (job == NULL) {
         return;
     }
-    if (!job->told && (job->requeued || (power && rng_chance(&sim->site->rng, 0.5)))) {
+    if (!sim->plan.hosts && !job->told
+        && (job->requeued || (power && rng_chance(&sim->site->rng, 0.5)))) {
         job_queue(sim, job);
     } else {
         job_over(sim, job);
@@ -322,6 +357,13 @@ static void do_ask(struct sim *sim, struct flight *flight)
         refuse(flight, "QOSMaxSubmitJobPerUserLimit");
         return;
     }
+    size_t host =
+        sim->plan.hosts ? outage_choose(sim, flight->call->pool, unused_hosts(sim)) : 0;
+    if (sim->plan.hosts && host == 0) {
+        flight->limited = unused_hosts(sim) == 0;
+        refuse(flight, flight->limited ? "all places are taken" : "no route to host");
+        return;
+    }
     SIM_CHECK(sim, job_numbered(sim, number) == NULL, "jobs: %u is there twice",
               number);
     struct sim_job *job = mem_alloc(sizeof *job);
@@ -330,7 +372,11 @@ static void do_ask(struct sim *sim, struct flight *flight)
     pool_job_name(SIM_HOME_ID, number, job->name);
     /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
     vec_push(&sim->site->jobs, job);
-    job_queue(sim, job);
+    if (sim->plan.hosts) {
+        job_start(sim, job, host);
+    } else {
+        job_queue(sim, job);
+    }
     if (trouble(sim, 0.1)) { /* it has it all the same */
         refuse(flight, "timed out");
     } else {
@@ -352,16 +398,30 @@ static void put_line(struct sim *sim, struct sim_job *job, struct strbuf *out)
     }
 }
 
+static void put_host_line(struct sim *sim, struct sim_job *job, struct strbuf *out)
+{
+    job->is_unreachable = outage_cuts(sim, job->node) && !job->is_listed_as_over;
+    job->is_listed_as_over = job->place == PLACE_OVER && !job->is_unreachable;
+    strbuf_addf(out, "%s\t%s\t%u\t%s\n", job->name,
+                job->is_listed_as_over ? "ended" : "runs", 1000 + job->number,
+                job->is_unreachable      ? "unreachable: no route to host"
+                : job->is_listed_as_over ? job->last_words
+                                         : "");
+}
+
 static void do_look(struct sim *sim, struct flight *flight)
 {
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(65536);
-    if (flight->life != coord_life(sim->coord) || trouble(sim, 0.1)) {
+    if (flight->life != coord_life(sim->coord) || trouble(sim, 0.1)
+        || outage_hides_all(sim)) {
         refuse(flight, "the controller is away");
         return;
     }
     for (size_t i = 0; i < flight->call->jobs.len; i++) {
         struct sim_job *job = job_numbered(sim, flight->call->jobs.ptr[i]);
-        if (job != NULL) {
+        if (job != NULL && sim->plan.hosts) {
+            put_host_line(sim, job, &text);
+        } else if (job != NULL) {
             put_line(sim, job, &text);
         }
     }
@@ -377,6 +437,10 @@ static void do_back(struct sim *sim, struct flight *flight)
     }
     for (size_t i = 0; i < flight->call->jobs.len; i++) {
         struct sim_job *job = job_numbered(sim, flight->call->jobs.ptr[i]);
+        if (job != NULL && outage_cuts(sim, job->node)) {
+            flight->ok = false;
+            continue;
+        }
         if (job != NULL) {
             job->told = true;
         }
@@ -386,7 +450,7 @@ static void do_back(struct sim *sim, struct flight *flight)
             job_over(sim, job);
         }
     }
-    flight->text = mem_strdup("");
+    flight->text = mem_strdup(flight->ok ? "" : "no route to host");
 }
 
 /* ---- calls ---- */
@@ -411,6 +475,22 @@ static void note_known(struct sim *sim, const struct flight *flight)
     }
 }
 
+static void note_hosts(struct sim *sim, const struct flight *flight)
+{
+    if (flight->call->call == POOL_ASK && flight->ok) {
+        oracle_job_accepted(sim, flight->call->pool);
+    }
+    for (size_t i = 0; flight->call->call == POOL_LOOK && i < flight->call->jobs.len;
+         i++) {
+        const struct sim_job *job = job_numbered(sim, flight->call->jobs.ptr[i]);
+        if (job != NULL && !job->is_listed_as_over) {
+            oracle_host_polled(sim, job->node, flight->ok && !job->is_unreachable);
+        } else if (job != NULL && flight->ok) {
+            oracle_host_job_ended(sim, job->node, job->number, job->last_words);
+        }
+    }
+}
+
 static void on_answer(struct sim *sim, uint64_t index, uint64_t unused)
 {
     struct flight *flight = sim->site->flights.ptr[index];
@@ -425,6 +505,9 @@ static void on_answer(struct sim *sim, uint64_t index, uint64_t unused)
                                       .text = flight->text };
         TRACE(sim, "the site answers call %llu, good %llu", index, flight->ok);
         note_known(sim, flight);
+        if (sim->plan.hosts) {
+            note_hosts(sim, flight);
+        }
         coord_site_said(sim, &answer);
     }
     flight_end(flight);
@@ -450,18 +533,30 @@ static void on_reached(struct sim *sim, uint64_t index, uint64_t unused)
     sim_in_ms(sim, rng_between(&sim->site->rng, 20, most_ms), on_answer, index, 0);
 }
 
-/* Jobs of the pool that the coordinator must know of. */
+/* Jobs of the pool that the coordinator must know of, and count towards max_jobs. */
 static uint32_t known_jobs(const struct sim_site *site, uint32_t pool)
 {
     uint32_t known = 0;
     for (size_t i = 0; i < site->jobs.len; i++) {
         const struct sim_job *job = site->jobs.ptr[i];
-        known +=
-            job->pool == pool && job->known && !job->told && job->place != PLACE_OVER
-                ? 1
-                : 0;
+        known += job->pool == pool && job->known && !job->told
+                         && job->place != PLACE_OVER && !job->is_unreachable
+                     ? 1
+                     : 0;
     }
     return known;
+}
+
+/* Only the first call is a decision; the others repeat it. */
+static void note_cancelled(struct sim *sim, const struct pool_call *call)
+{
+    for (size_t i = 0; i < call->jobs.len; i++) {
+        struct sim_job *job = job_numbered(sim, call->jobs.ptr[i]);
+        if (job != NULL && job->place == PLACE_RUNS && !job->is_cancelled) {
+            job->is_cancelled = true;
+            oracle_host_cancelled(sim, job->node);
+        }
+    }
 }
 
 void sim_site_call(struct sim *sim, struct pool_call *call_taken)
@@ -481,6 +576,8 @@ void sim_site_call(struct sim *sim, struct pool_call *call_taken)
                              .known = known_jobs(site, call_taken->pool),
                              .refuses = site->refuses };
         oracle_asked(sim, call_taken, &now);
+    } else if (call_taken->call == POOL_BACK && sim->plan.hosts) {
+        note_cancelled(sim, call_taken);
     }
     sim_in_ms(sim, rng_between(&site->rng, 20, flight->troubled ? 30000 : 500),
               on_reached, site->flights.len - 1, 0);
@@ -503,9 +600,15 @@ void sim_site_coord_died(struct sim *sim)
 static void start_left(struct sim *sim)
 {
     for (size_t node = 1; node < sim->nodes.len; node++) {
-        if (node_boot(sim, node) == 0 && job_at(sim, node) == NULL
+        bool is_for_pool = sim->plan.hosts
+                           && (oracle_owing_pool(sim, node) != 0
+                               || (unused_hosts(sim) >> node & 1) == 0);
+        if (!is_for_pool && node_boot(sim, node) == 0 && job_at(sim, node) == NULL
             && node_has_left(sim, node)) {
             node_start(sim, node);
+        } else if (sim->plan.hosts && job_at(sim, node) == NULL
+                   && node_is_idle(sim, node) && !node_has_left(sim, node)) {
+            node_leave(sim, node, false); /* a pool may be waiting for the host */
         }
     }
 }
