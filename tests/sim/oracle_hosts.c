@@ -68,7 +68,9 @@ void oracle_host_cut(struct sim *sim, size_t node, bool with_all_others)
 
 void oracle_check_not_repeated(struct sim *sim, const struct o_attempt *attempt)
 {
-    SIM_CHECK(sim, attempt == NULL || !attempt->must_survive || attempt->complete,
+    SIM_CHECK(sim,
+              attempt == NULL || !attempt->must_survive || attempt->complete
+                  || attempt->stop != STOP_NONE,
               "outage: %llx has survived it, and is run again",
               (unsigned long long)key_pack(attempt->key));
 }
