@@ -1,83 +1,226 @@
 # SPDX-License-Identifier: Apache-2.0
-"""`winnow run --pool ssh` with a real sshd, which lets in only the test's own key."""
+"""`winnow run --pool ssh` on hosts with a real sshd, which share no files with the test."""
 
+import contextlib
+import glob
 import os
-import shutil
+import signal
+import socket
 import subprocess
 import sys
+from concurrent.futures import ThreadPoolExecutor
 
 from lab import equal, main, wait_for
-from slurm_site import free_ports
+from ssh_hosts import MARK, SECOND_PORT, SshHosts, enter
 
-SSHD = """Port {port}
-ListenAddress 127.0.0.1
-HostKey {folder}/host
-AuthorizedKeysFile {folder}/user.pub
-StrictModes no
-UsePAM no
-PasswordAuthentication no
-PermitRootLogin prohibit-password
-PidFile none
-"""
-CLIENT = """Host node1 node2
-  HostName 127.0.0.1
-  Port {port}
-  IdentityFile {folder}/user
-  IdentitiesOnly yes
-  UserKnownHostsFile {folder}/known
-  StrictHostKeyChecking accept-new
-"""
 SWEEP = """sweep: 1
 name: hosts
-command: [sh, -c, 'sleep 0.1; echo loss={n}; cat data.txt']
-objective: {metric: loss, goal: min}
-space: {n: {int: [1, 30]}}
-search: {sampler: grid}
+command: [sh, trial.sh]
+objective: {{metric: loss, goal: min}}
+space: {{n: {{int: [1, {trials}]}}}}
+search: {{sampler: grid}}
+{more}
 """
+# The first attempt saves, and again when it is told to stop. The next reports what it has found.
+RESUMES = """if [ -e last.ckpt ]; then
+    echo "loss=$(cat last.ckpt)"
+    echo "resumed on $(uname -n)"
+else
+    trap 'echo epoch=2 loss=9; echo 5 >last.ckpt; exit 143' TERM
+    echo epoch=1 loss=9
+    echo 7 >last.ckpt
+    sleep 600 & wait
+fi
+"""
+MODEL = "seq -f %0999g 60000 >model.bin; echo loss=1"
 
 
-def start_sshd(lab):
-    """The server, and an `ssh` first on PATH that knows its hosts."""
-    folder = lab.path("ssh")
-    words = {"port": free_ports(1)[0], "folder": folder}
-    lab.write("ssh/sshd_config", SSHD.format(**words))
-    lab.write("ssh/config", CLIENT.format(**words))
-    for name in ("host", "user"):
-        subprocess.run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f",
-                        os.path.join(folder, name)], check=True)
-    wrapper = lab.write("bin/ssh", f"#!/bin/sh\nexec {shutil.which('ssh')} -F {folder}/config "
-                                   '"$@"\n')
-    os.chmod(wrapper, 0o755)
-    os.makedirs("/run/sshd", exist_ok=True)  # it wants to find it empty
-    with open(os.path.join(folder, "log"), "w") as log:
-        server = subprocess.Popen([shutil.which("sshd") or "/usr/sbin/sshd", "-D", "-e", "-f",
-                                   os.path.join(folder, "sshd_config")], stderr=log)
-    wait_for("sshd", lambda: subprocess.run([wrapper, "node1", "true"], stderr=subprocess.DEVNULL,
-                                            stdin=subprocess.DEVNULL).returncode == 0)
-    return server
+@contextlib.contextmanager
+def hosts(lab, *names):
+    with SshHosts(lab.path("hosts"), *names) as site:
+        lab.env["PATH"] = site.bin + ":" + lab.env["PATH"]
+        yield site
+        wait_for("clean hosts", lambda: not any(host.left() for host in site.hosts))
+
+
+def project(lab, script, trials=1, more="run: {checkpoint: auto}"):
+    lab.write("project/trial.sh", script)
+    lab.write("project/sweep.yaml", SWEEP.format(trials=trials, more=more))
+
+
+def start(lab, names, *args):
+    return lab.start("run", lab.path("project/sweep.yaml"), "--http", "none", "--pool", "ssh",
+                     "--hosts", names, *args)
+
+
+def logged(lab, text):
+    return lab.winnow("logs", "hosts", "--grep", text, status=None).out.splitlines()
+
+
+def wait_for_save(host):
+    wait_for("a complete save", lambda: glob.glob(
+        host.var_tmp + "/winnow-*/checkpoints/*/*.files/save-*/**/last.ckpt", recursive=True))
+
+
+def check_resumed(lab, command, host, value):
+    equal(command.wait(), 0, "exit status")
+    equal([trial["value"] for trial in lab.json("trials", "hosts")], [value], "values")
+    equal(len(logged(lab, f"resumed on {host.name}")), 1, f"attempts that resumed on {host.name}")
+
+
+def start_upload(lab, host, *args):
+    """Gives the command once a part of the model has left, and the rest takes a minute."""
+    host.limit("8mbit")
+    project(lab, MODEL)
+    command = start(lab, host.name, *args)
+    wait_for("the upload", lambda: host.sent() > 2000000 and lab.state("hosts") == "finished")
+    return command
+
+
+def interrupt_twice(command):
+    command.signal(signal.SIGINT)
+    command.wait_err("Ctrl-C")
+    command.signal(signal.SIGINT)
+    command.wait()
+
+
+def abandon_upload(lab, site):
+    """The host refuses logins meanwhile, or the command would give its agent another minute."""
+    host, = site.hosts
+    command = start_upload(lab, host)
+    site.configure("Port 1\n")
+    interrupt_twice(command)
+    site.configure("")
+    host.limit(None)
+    return command
+
+
+def connections():
+    """The established ones to port 22."""
+    with open("/proc/net/tcp") as file:
+        return [line for line in file if ":0016 01 " in line]
+
+
+def check_model(lab):
+    lab.winnow("artifacts", "hosts/best", "--to", "out")
+    text = "".join(f"{number:0999}\n" for number in range(1, 60001))
+    assert lab.read("out/winnow-files/model.bin") == text, "the model has changed"
 
 
 def test_hosts(lab):
     """Each host gets program and project, and keeps nothing."""
-    server = start_sshd(lab)
-    left = lab.path("left")
-    os.mkdir(left)
-    lab.env.update(PATH=lab.path("bin") + ":" + lab.env["PATH"])
-    lab.write("project/sweep.yaml", SWEEP)
-    lab.write("project/data.txt", "of the project\n")
-    try:
-        lab.winnow("run", lab.path("project", "sweep.yaml"), "--http", "none", "-q", "--pool",
-                   "ssh", "--hosts", "node1,node2")
-        equal(len(lab.winnow("logs", "hosts", "--grep", "of the project").out.splitlines()), 30,
-              "trials that found the project")
-        wait_for("empty hosts", lambda: not os.path.exists(f"/tmp/winnow-jobs-{os.geteuid()}"))
-    finally:
-        server.terminate()
-        server.wait(30)
+    with hosts(lab, "a", "b"):
+        project(lab, "sleep 0.1; echo loss=1; cat data.txt", 30, "")
+        lab.write("project/data.txt", "of the project\n")
+        equal(start(lab, "a,b").wait(), 0, "exit status")
+        equal(len(logged(lab, "of the project")), 30, "trials that found the project")
+
+
+def test_reboot(lab):
+    """With the default lease no save has been sent yet, so the host's disk has the only one."""
+    with hosts(lab, "a") as site:
+        project(lab, RESUMES)
+        command = start(lab, "a")
+        wait_for_save(site.hosts[0])
+        site.hosts[0].reboot()
+        check_resumed(lab, command, site.hosts[0], 7)
+
+
+def test_agent_is_told_to_leave(lab):
+    with hosts(lab, "a", "b") as site:
+        a, b = site.hosts
+        project(lab, RESUMES)
+        lab.coordinator("tcp://127.0.0.1:*", "--lease", "4s")  # a trial waits so long for its host
+        command = start(lab, "a,b")
+        wait_for_save(a)
+        # No other job can start there, because the program can be neither run nor copied.
+        os.chmod(*glob.glob(a.var_tmp + "/winnow-*/program-*/winnow"), 0o600)
+        profile = lab.write(a.home + "/.bashrc", "[[ $BASH_EXECUTION_STRING != *tar* ]] || exit")
+        agent, = [pid for pid, line in a.processes().items() if "/winnow agent " in line]
+        os.kill(agent, signal.SIGTERM)
+        check_resumed(lab, command, b, 5)
+        os.unlink(profile)
+        lab.winnow("gc")  # of the checkpoint on a
+
+
+def test_cut_during_upload(lab):
+    with hosts(lab, "a") as site:
+        host, = site.hosts
+        command = start_upload(lab, host, "--", "-o", "ServerAliveInterval=1")
+        host.cut()
+        wait_for("the tunnel to break", lambda: not connections())
+        host.limit(None)
+        host.heal()
+        equal(command.wait(), 0, "exit status")
+        check_model(lab)
+
+
+def test_repeated_command_fetches_the_model(lab):
+    with hosts(lab, "a") as site:
+        said = abandon_upload(lab, site).err()
+        assert "left in a:/var/tmp/winnow-" in said, said
+        equal(start(lab, "a").wait(), 0, "exit status")
+        check_model(lab)
+        equal(len(logged(lab, "loss=1")), 1, "trainings")
+
+
+def test_gc(lab):
+    """What a host holds stays as long as its sweep."""
+    with hosts(lab, "a") as site:
+        abandon_upload(lab, site)
+        lab.winnow("gc")
+        assert os.listdir(site.hosts[0].var_tmp), "the only copy of the model is gone"
+        lab.winnow("rm", "hosts")
+        assert "removed a:/var/tmp/winnow-" in lab.winnow("gc").err
+
+
+def test_everyday_configuration(lab):
+    """`inner` is the gate's own loopback address, which only a jump reaches."""
+    with hosts(lab, "gate") as site, socket.create_server(("127.0.0.1", 0)) as busy:
+        site.configure(f"""Host inner
+  HostName 127.0.0.1
+  ProxyJump gate
+  ControlMaster auto
+  ControlPath {lab.path("master")}
+  ControlPersist 2
+  LocalForward 127.0.0.1:{busy.getsockname()[1]} 127.0.0.1:22
+  ExitOnForwardFailure yes
+""")
+        # Logins come and go on the shared connection meanwhile.
+        project(lab, "sleep 3; echo loss=1", more="")
+        equal(start(lab, "inner").wait(), 0, "exit status")
+        equal([trial["attempts"] for trial in lab.json("trials", "hosts")], [1], "attempts")
+
+
+def test_address_with_user_and_port(lab):
+    with hosts(lab, "a") as site:
+        site.configure("User nobody\nPort 1\n")
+        project(lab, "echo loss=1", more="")
+        equal(start(lab, f"ssh://root@{site.hosts[0].address}:{SECOND_PORT}").wait(), 0)
+
+
+def test_jobs_divide_a_host(lab):
+    def cpus():
+        return [agent["cpus"] for agent in lab.json("agents")]
+
+    with hosts(lab, "a"):
+        project(lab, "exec sleep 600", 1000, "")
+        command = start(lab, "a:2")
+        wait_for("two agents", lambda: lab.executing("hosts") and len(cpus()) == 2)
+        equal(sum(cpus()), max(2, len(os.sched_getaffinity(0))), "CPUs of both")
+        interrupt_twice(command)
+
+
+def run_apart(name):
+    env = {key: value for key, value in os.environ.items() if key != MARK}
+    return subprocess.run([sys.executable, __file__, name], env=env).returncode
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not os.path.exists("/usr/sbin/sshd"):
-        print("skipped:", "only root can start sshd" if os.geteuid() != 0 else "no program sshd")
-        sys.exit(0)
-    main(test_hosts)
+    enter()
+    if sys.argv[1:]:
+        main(*(globals()[name] for name in sys.argv[1:]))
+    else:  # they mostly wait, so several run at once, each in a network of its own
+        with ThreadPoolExecutor(3) as pool:
+            sys.exit(any(list(pool.map(run_apart, [name for name in dir()
+                                                   if name.startswith("test_")]))))
