@@ -340,8 +340,9 @@ def kubectl(site, words):
 # ---- hosts to log in to ----
 
 def ssh(site, words):
-    got = options("ssh", words, ["-f!", "-o", "-R", "-p"])
-    host, command = got.rest
+    *before, mark, host, command = words
+    got = options("ssh", before, ["-T!", "-o", "-p"])
+    assert mark == "--" and not got.rest, words
     assert "BatchMode=yes" in got.o, words
     if host == "dead":
         fail("ssh: connect to host dead port 22: Connection refused", 255)
@@ -350,12 +351,7 @@ def ssh(site, words):
     env = {"PATH": os.environ["PATH"], "HOME": folder, "TMPDIR": folder}
     print("Welcome to", host)
     sys.stdout.flush()
-    if got.f:
-        subprocess.Popen(["sh", "-c", command], env=env, stdin=subprocess.DEVNULL,
-                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                         start_new_session=True)
-    else:
-        sys.exit(subprocess.run(["sh", "-c", command], env=env, check=False).returncode)
+    sys.exit(subprocess.run(["sh", "-c", command], env=env, check=False).returncode)
 
 
 def run():

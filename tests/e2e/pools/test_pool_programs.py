@@ -21,7 +21,7 @@ POLICY = ("Batch job submission failed: Job violates accounting/QOS policy (job 
 AGENT = r"""#!/bin/sh
 case $1 in
 version) ! cat FOLDER/missing 2>/dev/null; exit ;;
-agents) test -e FOLDER/direct; exit ;;
+tunnel) echo $$ "$@" >>FOLDER/tunnels; while test -e FOLDER/stay; do sleep 0.1; done; exit ;;
 esac
 printf '%s\n' "$PWD" "$WINNOW_JOB" "$WINNOW_CONNECT" "$TOLD" "$@" >FOLDER/started
 echo "cannot start: reason of $WINNOW_JOB"
@@ -510,7 +510,6 @@ J5 1 waits "" ""'''.split("\n")), "events": NAME % 5 + " exceeded quota: q"})
 def ssh(lab):
     pool, site = Pool(lab, "ssh"), Site(lab.path("site"))
     lab.write("stay", "")
-    lab.write("direct", "")
     told = nasty(random.Random(SEED))
     lab.write("told", told)
     pool.env.update(WINNOW_POOL_HOSTS="dead,a:2,b",
@@ -556,19 +555,20 @@ def ssh(lab):
         wait_for("nothing to be left", lambda: not os.listdir(lab.path("site/hosts", host)))
     assert not process_alive(pids[0]) and not process_alive(pids[2])
 
-    # A coordinator that hosts do not reach is reached through a login that goes on.
-    os.unlink(lab.path("direct"))
+    # A job gets a tunnel, and another one only if that has ended.
+    def tunnels():
+        return [line.split() for line in lab.lines("tunnels") if line.endswith(NAME % 6)]
+
     pool.ask(6, WINNOW_POOL_HOSTS="c")
-    way = [call for call in site.calls() if "-f" in call]
-    port = re.fullmatch(r"127.0.0.1:(\d+):10.0.0.5:5570", way[0][way[0].index("-R") + 1])
+    (pid, *words), = wait_for("a tunnel", tunnels)
+    equal(words[:3] + words[-2:],
+          ["tunnel", "maintain", "tcp://10.0.0.5:5570", "relay", NAME % 6])
     wait_for("the agent", lambda: (NAME % 6) in lab.lines("started"))
-    equal(lab.lines("started")[2], "tcp://127.0.0.1:" + port.group(1))
-    note = lab.path("site/hosts/c", f"winnow-jobs-{os.getuid()}", NAME % 6, "way.pid")
-    wait_for("the login", lambda: os.path.exists(note) and open(note).read())
+    assert lab.lines("started")[2].startswith("ipc://" + lab.path("site/hosts/c"))
     equal(pool.look(6)[6][0], "runs")
-    os.kill(int(open(note).read()), 9)
-    equal(pool.look(6)[6][0], "runs")
-    equal(len([call for call in site.calls() if "-f" in call]), 2, "logins after a cut")
+    equal(len(tunnels()), 1, "tunnels")
+    os.kill(int(pid), 9)
+    wait_for("another tunnel", lambda: pool.look(6)[6][0] == "runs" and len(tunnels()) == 2)
     pool.back(6)
     wait_for("nothing to be left", lambda: not os.listdir(lab.path("site/hosts/c")))
 
