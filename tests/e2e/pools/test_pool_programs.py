@@ -543,6 +543,7 @@ def ssh(lab):
     equal(pool.look(2)[2], ("ended", ids[1], "cannot start: reason of " + NAME % 2))
     wait_for("nothing to be left", lambda: not os.listdir(lab.path("site/hosts/b")))
     equal(pool.look(2), {})
+    assert pool.ask(7, WINNOW_POOL_HOSTS="b,d").startswith("d/"), "b's job has served no sweep"
     assert pool.ask(5).startswith("b/")
     site.say("Connection timed out", status=255)
     state, _, text = pool.look(1)[1]
@@ -550,8 +551,8 @@ def ssh(lab):
     assert text.startswith("unreachable"), text
     assert "Connection timed out" in pool.call("back", NAME % 1, status=1).stderr
     site.say(None)
-    pool.back(1, 2, 3, 5, 9)
-    for host in ("a", "b"):
+    pool.back(1, 2, 3, 5, 7, 9)
+    for host in ("a", "b", "d"):
         wait_for("nothing to be left", lambda: not os.listdir(lab.path("site/hosts", host)))
     assert not process_alive(pids[0]) and not process_alive(pids[2])
 
