@@ -58,6 +58,13 @@ static void on_signal(void *ctx, enum end_level level)
                 workers->config.is_shared ? "the same command" : "winnow resume");
         }
         local_workers_end(workers, LOCAL_END_LEAVE);
+    } else if (has_pool && !pool_text_shares_files(pool)
+               && (is_storing || level == END_LEVEL_NOW)) {
+        /* A cancelled job would go on sending, and a Pod would take the rest with it.
+         */
+        output_say(
+            "exiting; the pool's jobs keep their files until you repeat the command");
+        local_workers_end(workers, LOCAL_END_LEAVE);
     } else if (level == END_LEVEL_NOW) {
         local_workers_end(workers, has_pool ? LOCAL_END_STOP : LOCAL_END_LEAVE);
     } else if (level == END_LEVEL_STOP) {

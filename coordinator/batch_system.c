@@ -28,6 +28,7 @@ struct run {
     struct pool_call *call;
     char *program;
     unsigned features;
+    bool is_orphaned; /* the command that ran this pool's calls has just left */
     struct subprocess *process;
     struct strbuf out, err;
 };
@@ -108,8 +109,10 @@ static void tell(struct run *run, const struct subprocess_result *result)
     bool exited =
         result->start_error == NULL && !result->timed_out && result->signal == 0;
     bool ok = exited && result->status == 0;
-    bool terminated = !result->timed_out
-                      && (result->signal == SIGTERM || result->status == 128 + SIGTERM);
+    bool terminated =
+        run->is_orphaned
+        || (!result->timed_out
+            && (result->signal == SIGTERM || result->status == 128 + SIGTERM));
     AUTO_FREE char *failure = ok ? NULL : describe_failure(run, result);
     struct pool_answer answer = { .pool = run->call->pool,
                                   .call = run->call->call,
@@ -247,7 +250,9 @@ void batch_system_call(struct batch_system *batch_system,
     struct run *run = mem_alloc(sizeof *run);
     run->batch_system = batch_system;
     run->call = call;
-    run->program = find_program(setting, call->program);
+    run->is_orphaned = setting->winnow == NULL;
+    run->program = run->is_orphaned ? mem_strdup("/dev/null")
+                                    : find_program(setting, call->program);
     strbuf_init(&run->out, OUTPUT_BYTES_MAX);
     strbuf_init(&run->err, OUTPUT_BYTES_MAX);
     list_add_tail(&batch_system->runs, &run->node);

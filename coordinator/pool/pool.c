@@ -759,6 +759,8 @@ bool pool_awaits_agent(const struct pool *pool, struct mono now)
             (is_disconnected(job) || (job->delivers && !job->spoke && !job->refused))
             && !job->unreachable && pool->poll_error == NULL
             && mono_diff_ms(now, job->silent_since) < POOL_REPLACE_MS;
+        awaits |= job->returned_at.ns != 0
+                  && mono_diff_ms(now, job->returned_at) < POOL_OFFER_MS;
     }
     return awaits && keeps_results(pool);
 }
@@ -785,6 +787,9 @@ void pool_job_seen(
     if (connected && !job->connected && job->unreachable) {
         job->unreachable = false;
         mem_free(mem_take(&job->words));
+    }
+    if (connected && !job->connected && (job->spoke || job->delivers)) {
+        job->returned_at = now;
     }
     job->has_had_grace &= !connected;
     job->started = job->started || connected;

@@ -50,6 +50,8 @@ struct pool_spec;
 #define POOL_REPLACE_MS ((int64_t)60 * MS_PER_S)
 /* A command waits this long for files that are on an unreachable host. */
 #define POOL_OUTAGE_MS ((int64_t)300 * MS_PER_S)
+/* An agent that has come back offers its files within this time. */
+#define POOL_OFFER_MS ((int64_t)2 * MS_PER_S)
 /* A longer gap between two ticks means that the coordinator was suspended. */
 #define POOL_GAP_MS ((int64_t)10 * MS_PER_S)
 /* Exit status of `ask` for a submit limit: EX_TEMPFAIL. */
@@ -86,9 +88,10 @@ struct pool_job {
     /* It has been running without an agent since then. Silence counts only while its
      * host can be reached, so an outage renews this, but not `lost_at`. */
     struct mono silent_since, lost_at;
-    struct mono reached_at; /* by the last poll that did */
-    bool delivers;          /* it was submitted for what an ended job has left */
-    bool has_had_grace;     /* see pool_job_gets_grace */
+    struct mono returned_at; /* when an agent last connected to deliver something */
+    struct mono reached_at;  /* by the last poll that did */
+    bool delivers;           /* it was submitted for what an ended job has left */
+    bool has_had_grace;      /* see pool_job_gets_grace */
     bool awaited;     /* set by the caller: its silent agent still has its trials */
     bool unreachable; /* `look` cannot reach its host */
     /* Its agent first connected during this call, so the response may be stale. */

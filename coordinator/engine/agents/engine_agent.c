@@ -38,6 +38,13 @@ static void agent_forget_peer(struct engine *engine, struct agent *agent)
         map_u64_del(&engine->peers, agent->peer);
         agent_index_remove(agent);
         agent->peer = 0;
+        /* At once, or a command would see neither an upload nor an agent to wait for.
+         */
+        struct pool *pool = NULL;
+        struct pool_job *job = pools_job(&engine->pools, agent->job, &pool);
+        if (job != NULL && map_u64_get(&engine->job_agents, agent->job) == agent) {
+            pool_job_seen(pool, job, false, false, engine->now);
+        }
         engine_mark_all_dirty(engine);
     }
 }

@@ -311,7 +311,9 @@ static bool may_begin_elsewhere(struct engine *engine, struct trial *trial)
         joined->waits = true;
         trial->sweep->waiting++;
         sweep_mark_dirty(engine, trial->sweep);
-        joined->waits_until = mono_add_ms(engine->now, engine->lease_ms);
+        /* Another agent can download its save, unless it exits as idle before. */
+        joined->waits_until =
+            mono_add_ms(engine->now, engine->lease_ms / (may_download(trial) ? 2 : 1));
     }
     if (!mono_before(engine->now, joined->waits_until)) {
         return true;
@@ -637,7 +639,9 @@ static bool prefetch_at(struct engine *engine,
     /* A trial that is given up instead may have paused the sweep. */
     for (; room > 0 && sweep_may_run(engine, sweep); room--) {
         struct trial *trial = queue_first_for(engine, sweep, agent);
-        if (trial == NULL || !same_needs(sweep_next_needs(sweep), need)) {
+        /* A silent agent may return before this one has a free slot. */
+        if (trial == NULL || trial->live != NULL
+            || !same_needs(sweep_next_needs(sweep), need)) {
             break;
         }
         assign(engine, trial, agent, 0, true, effects);

@@ -85,12 +85,9 @@ def interrupt_twice(command):
 
 
 def abandon_upload(lab, site):
-    """The host refuses logins meanwhile, or the command would give its agent another minute."""
     host, = site.hosts
     command = start_upload(lab, host)
-    site.configure("Port 1\n")
     interrupt_twice(command)
-    site.configure("")
     host.limit(None)
     return command
 
@@ -130,7 +127,6 @@ def test_agent_is_told_to_leave(lab):
     with hosts(lab, "a", "b") as site:
         a, b = site.hosts
         project(lab, RESUMES)
-        lab.coordinator("tcp://127.0.0.1:*", "--lease", "4s")  # a trial waits so long for its host
         command = start(lab, "a,b")
         wait_for_save(a)
         # No other job can start there, because the program can be neither run nor copied.
