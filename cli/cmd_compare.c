@@ -29,6 +29,9 @@
 /* Text of one table. */
 #define TABLE_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
+/* The members of the query `setup`. */
+#define SETUP_PARTS "arguments config code libraries"
+
 struct compare {
     const struct opts *opts;
     struct look *look;
@@ -399,7 +402,8 @@ static void add_row(struct compare *compare,
     }
     if (differs) {
         json_push(compare->rows, json_incref(row));
-    } else if (first != NULL && strcmp(group, "space") != 0) {
+    } else if (first != NULL
+               && !str_list_has(STR_LIT("space " SETUP_PARTS), ' ', group)) {
         json_put(row, "same", json_incref(first));
         json_push(compare->same, json_incref(row));
     }
@@ -542,6 +546,28 @@ static void add_objectives(struct compare *compare, json_t *seen)
     }
 }
 
+/* Only if all runs have one, since logged runs do not. */
+static void add_setups(struct compare *compare)
+{
+    for (size_t i = 0; i < compare->len; i++) {
+        json_t *run = json_array_get(compare->answers, i);
+        AUTO_JSON json_t *setup = NULL;
+        const char *id = text_or(json_str(run, "best_id"), json_text(run, "run_id"));
+        IGNORE_ERR(look_ask(compare->look, "setup", "run", id, &setup, NULL),
+                   "an older coordinator has none");
+        if (json_object_size(setup) == 0) {
+            return;
+        }
+        json_object_update(run, setup);
+    }
+    struct str rest = STR_LIT(SETUP_PARTS);
+    for (struct str part; str_split_next(&rest, ' ', &part);) {
+        AUTO_FREE char *group = mem_strndup(part.ptr, part.len);
+        AUTO_JSON json_t *seen = json_object();
+        add_group(compare, group, seen);
+    }
+}
+
 /* People see the objective first, what differs, metrics too, and why a run ended beside
  * how. */
 static void add_rows(struct compare *compare)
@@ -569,6 +595,7 @@ static void add_rows(struct compare *compare)
         add_group(compare, "trials", outline);
         add_group(compare, "space", outline);
     }
+    add_setups(compare);
 }
 
 static enum err_code print(const struct compare *compare,
@@ -684,7 +711,8 @@ const struct verb cli_compare = {
     .text = "The objective comes first, and its best value is marked with *. A sweep, an\n"
             "experiment or a parent whose children vary parameters is represented by its best\n"
             "run; trial counts and search spaces follow where they differ. A parent of folds\n"
-            "is represented by their mean and standard deviation.\n\n"
+            "is represented by their mean and standard deviation. Metrics are read as in\n"
+            "`winnow table`. Arguments, config values, files and libraries that differ come last.\n\n"
             REF_TEXT,
     .example = "  winnow compare last/3 last/17\n"
                "  winnow compare study-a study-b --metric auc --goal max\n",

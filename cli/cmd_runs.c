@@ -206,9 +206,9 @@ next_with_means(void *ctx, json_t **rows_out, bool *more_out, struct err *err)
 /* Leaves the members that the `runs` query returns for a whole tree. */
 static void remove_summaries(json_t *runs)
 {
-    static const char *const summary[] = { "children", "best",        "best_child",
-                                           "mean",     "spread",      "folds",
-                                           "mean_of",  "failed_folds" };
+    static const char *const summary[] = { "children", "best",         "best_child",
+                                           "mean",     "spread",       "folds",
+                                           "mean_of",  "failed_folds", "repeated" };
     for (size_t i = 0; i < json_array_size(runs); i++) {
         for (size_t k = 0; k < ARRAY_LEN(summary); k++) {
             json_object_del(json_array_get(runs, i), summary[k]);

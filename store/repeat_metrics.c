@@ -2,9 +2,10 @@
 /* repeat_metrics.c – combines the metrics of a trial's runs. */
 #include "store/repeat_metrics.h"
 
+#include "base/json.h"
 #include "core/repeat.h"
 
-void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics)
+static void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics)
 {
     struct stmt *row = stmt_of(db, SQL_REPEATED_SWEEP_TEXT, run);
     if (!stmt_next(row)) {

@@ -5,11 +5,8 @@
 #ifndef STORE_REPEAT_METRICS_H
 #define STORE_REPEAT_METRICS_H
 
-#include "base/json.h"
 #include "store/stmt.h"
 
-/* Replaces the values in `metrics`, an object by name, if the run is such a trial. */
-void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics);
 /* Stores them as the trial's latest values, for filters and MLflow. Idempotent. */
 void repeat_metrics_write(struct db *db, uint64_t run);
 /* Does so once for all trials, since earlier releases stored the first run's values. */

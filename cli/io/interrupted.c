@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* interrupted.c – replaces the state, phase and counts of waiting and interrupted rows,
- * and the state of excluded ones. */
+ * and the state of excluded and deleted ones. */
 #include "cli/io/interrupted.h"
 
 #include "base/base.h"
@@ -42,6 +42,10 @@ static void show_sweep(json_t *sweep, const char *instead)
 static void show_row(json_t *row)
 {
     show_excluded(row);
+    if (json_flag(row, "deleted")) {
+        json_put_str(row, "state", "deleted");
+        json_object_del(row, "deleted");
+    }
     const char *key = json_str(row, "state") != NULL ? "state" : "status";
     bool waits = json_str(row, "waiting") != NULL;
     if (!waits && !json_flag(row, "interrupted")) {

@@ -139,6 +139,8 @@
       "show proportions, or these metrics, as percentages")                            \
     X(SPREAD, "spread", 0, "KIND",                                                     \
       "std (default), sem for the standard error, or none")                            \
+    X(SMOOTH, "smooth", 0, "WEIGHT",                                                   \
+      "curves: a moving average, with a weight such as 0.9 as in TensorBoard")         \
     X(NAMES, "names", 0, "PAIRS", "display names, such as gcn=GCN,test_acc=Accuracy")  \
     X(READ, "read", 0, "HOW",                                                          \
       "rank by last, best, min, max, or a mean such as mean10")                        \

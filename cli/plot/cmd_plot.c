@@ -190,6 +190,9 @@ check_usage(const struct opts *opts, const struct kind *kind, struct err *err)
     if (kind->takes == PLOT_SWEEP && opts->args_len > 2) {
         return err_set(err, ERR_USAGE, "plot %s takes one sweep", kind->name);
     }
+    if (opt_given(opts, OPT_SMOOTH) && kind->fn != plot_curves) {
+        return err_set(err, ERR_USAGE, "only plot curves takes --smooth");
+    }
     if (opt_given(opts, OPT_BY) && kind->grouped == NULL) {
         return err_set(err, ERR_USAGE, "only plot curves and plot slice take --by");
     }
@@ -274,7 +277,7 @@ const struct verb cli_plot = {
     .name = "plot", .fn = cmd_plot, .args = "KIND [SWEEP|PARAM…]", .args_min = 1,
     .args_max = OPT_ARGS_MAX,
     .options = OPTS(QUERY_OPTIONS, OPT_METRIC, OPT_GOAL, OPT_BY, OPT_OVER, OPT_SHOW,
-                    OPT_FILTER, OPT_PERCENT, OPT_SPREAD, OPT_NAMES),
+                    OPT_FILTER, OPT_PERCENT, OPT_SPREAD, OPT_NAMES, OPT_SMOOTH),
     .says = { { OPT_OUTPUT, "output format: table (default), svg, json, csv or tsv" },
               { OPT_BY, "curves, slice: parameters to compare, by mean and spread" },
               { OPT_SHOW, "with --by: the metric to draw" },

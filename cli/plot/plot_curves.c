@@ -6,6 +6,7 @@
 
 static void add_rows(const struct plot *plot, const json_t *curve)
 {
+    static const char *const bounds[] = { "min", "max" };
     const json_t *steps = json_object_get(curve, "step");
     for (size_t i = 0; i < json_array_size(steps) && !plot->drawn; i++) {
         json_t *row = json_object();
@@ -16,6 +17,12 @@ static void add_rows(const struct plot *plot, const json_t *curve)
         json_put(row, "value",
                  json_incref(json_array_get(json_object_get(curve, "value"), i)));
         json_put_optional(row, "name", json_str(curve, "name"));
+        for (size_t k = 0; k < ARRAY_LEN(bounds); k++) {
+            json_t *bound = json_array_get(json_object_get(curve, bounds[k]), i);
+            if (bound != NULL) {
+                json_put(row, bounds[k], json_incref(bound));
+            }
+        }
     }
 }
 
@@ -44,6 +51,7 @@ enum err_code plot_curves(struct plot *plot, struct err *err)
     if (!other_metric) {
         subject_announce(plot, &subject, OBJECTIVE_RANKING);
     }
+    json_put_optional(args, "smooth", plot->opts->values[OPT_SMOOTH]);
     if (subject_query(plot, &subject, "curves", args, &response, err) != ERR_OK) {
         return err->code;
     }

@@ -62,6 +62,7 @@ static enum err_code plot_means(const struct plot *plot,
     json_object_update(args, plot->table);
     json_put_optional(args, "filter", plot->opts->values[OPT_FILTER]);
     json_put_optional(args, "parameter", parameter);
+    json_put_optional(args, "smooth", plot->opts->values[OPT_SMOOTH]);
     json_put_i64(args, "points", plot->drawn ? MEANS_POINTS_MAX : 0);
     if (subject_find(plot, ref, &subject, err) != ERR_OK
         || subject_query(plot, &subject, "plot", args, &response, err) != ERR_OK) {

@@ -15,6 +15,7 @@
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
+#include "client/connection/results.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"

@@ -53,6 +53,12 @@ enum err_code run_origins_find(struct look *look,
                                json_t **out,
                                struct err *err) MUST_USE;
 
+/* Of a response of `show`. Borrowed; NULL if the trial has not run. */
+const json_t *trial_last_attempt(const json_t *trial);
+
+/* The revision of the sweep file that the trial's last attempt ran with. Owned. */
+json_t *trial_revision(const json_t *revisions, const json_t *trial);
+
 /* ---- run_tree.c: lists nested runs below their parents. Collapsed levels are never
  * queried. */
 

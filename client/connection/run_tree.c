@@ -10,11 +10,12 @@
 #define INDENT_MAX 20
 
 struct run_tree_level {
-    char *parent;  /* owned; NULL: the first level */
-    json_t *runs;  /* owned; the present page */
-    size_t at;     /* the next of them */
-    size_t before; /* runs of earlier pages */
-    bool last;     /* there are no further pages */
+    char *parent;       /* owned; NULL: the first level */
+    json_t *runs;       /* owned; the present page */
+    size_t at;          /* the next of them */
+    size_t before;      /* runs of earlier pages */
+    bool has_first_run; /* of the parent, a repeated trial */
+    bool last;          /* there are no further pages */
 };
 
 static void open_level(struct run_tree *tree, const char *parent)
@@ -48,6 +49,9 @@ read_page(const struct run_tree *tree, struct run_tree_level *level, struct err 
     json_put_bool(args, "folded", true);
     if (level->parent != NULL) {
         json_put_str(args, "parent", level->parent);
+        if (level->has_first_run) {
+            json_put_bool(args, "first_run", true);
+        }
     } else if (tree->root != NULL) {
         json_put_str(args, "sweep", tree->root);
     }
@@ -98,6 +102,8 @@ static enum err_code step(struct run_tree *tree, json_t *rows, struct err *err)
     tree->left--;
     if (tree->open.len <= tree->depth && json_object_get(run, "children") != NULL) {
         open_level(tree, json_text(run, "run_id"));
+        tree->open.ptr[tree->open.len - 1]->has_first_run =
+            json_flag(run, "repeated") && !tree->plain;
     }
     return ERR_OK;
 }

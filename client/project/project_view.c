@@ -5,6 +5,7 @@
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
+#include "client/connection/results.h"
 #include "client/project/project_source.h"
 #include "package/blob.h"
 #include "package/manifest.h"
@@ -54,7 +55,15 @@ find_package(struct viewer *viewer, const char *ref, char **path_out, struct err
             err, ERR_USAGE,
             "'%s' is a matrix; specify one of the cells that winnow show lists", ref);
     }
-    const char *text = json_str(shown, "project");
+    AUTO_JSON json_t *revisions = NULL;
+    const char *sweep = json_str(shown, "sweep_id");
+    if (sweep != NULL
+        && look_ask(viewer->look, "revisions", "sweep", sweep, &revisions, err)
+               != ERR_OK) {
+        return err->code;
+    }
+    AUTO_JSON json_t *revision = trial_revision(revisions, shown);
+    const char *text = json_str(sweep != NULL ? revision : shown, "project");
     const char *why =
         json_str(json_object_get(shown, "tags"), "winnow.project.not_packed");
     if (text == NULL || !blob_hash_parse(str_from(text), &hash)) {

@@ -121,32 +121,28 @@ static void add_plots(struct page_data *report)
     add_part(report, "allocation", NULL);
 }
 
-/* As rows of step, value and milliseconds since the first point. The extremes stay. */
 static void add_curve(struct page_data *report,
                       const char *run,
                       const char *metric,
                       uint64_t points_max)
 {
-    AUTO_JSON json_t *request = json_object_with("metric_key", metric);
     AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
-    AUTO_JSON json_t *response = NULL;
-    struct err err = { 0 };
-    json_put_str(request, "run_id", run);
-    json_put_i64(request, "max_points", (int64_t)points_max);
-    if (look_track(report->look, EP_METRIC_HISTORY, request, &response, &err)
-        != ERR_OK) {
-        return;
+    json_t *args = json_object_with("runs", run);
+    json_put_str(args, "key", metric);
+    json_put_i64(args, "points", (int64_t)points_max);
+    add_response(report, key, "run_curves", args);
+}
+
+static void add_end_of_output(struct page_data *report, const char *run, int64_t bytes)
+{
+    AUTO_FREE char *path = mem_printf("runs/%s/log", run);
+    AUTO_JSON json_t *args = json_object_with("run", run);
+    json_put_i64(args, "limit", bytes);
+    int64_t size = json_int(add_response(report, path, "log", json_copy(args)), "size");
+    if (size > bytes) {
+        json_put_i64(args, "offset", size - bytes);
+        add_response(report, path, "log", json_copy(args));
     }
-    const json_t *points = json_object_get(response, "metrics");
-    json_int_t start = json_int(json_array_get(points, 0), "timestamp");
-    json_t *rows = json_array();
-    for (size_t i = 0; i < json_array_size(points); i++) {
-        const json_t *point = json_array_get(points, i);
-        json_push(rows, json_pack("[IOI]", (json_int_t)json_int(point, "step"),
-                                  json_object_get(point, "value"),
-                                  json_int(point, "timestamp") - start));
-    }
-    json_put(report->responses, key, rows);
 }
 
 static void
@@ -156,19 +152,22 @@ add_details(struct page_data *report, const json_t *trial, int64_t output_bytes)
     long long number = json_int(trial, "number");
     AUTO_FREE char *name = mem_printf("%s/%lld", report->sweep, number);
     AUTO_FREE char *page = mem_printf("sweeps/%s/trials/%lld", report->sweep, number);
-    AUTO_FREE char *output = mem_printf("runs/%s/log", run);
+    AUTO_FREE char *setup = mem_printf("runs/%s/setup", run);
     const json_t *details =
         add_response(report, page, "show", json_object_with("ref", name));
-    json_t *log = json_object_with("run", name);
-    json_put_i64(log, "limit", output_bytes);
-    add_response(report, output, "log", log);
+    add_end_of_output(report, run, output_bytes);
+    add_response(report, setup, "setup", json_object_with("run", run));
     AUTO_FREE char *latest = mem_printf("%s/metrics", page);
     add_response(report, latest, "metrics", json_object_with("run", name));
     AUTO_FREE char *history = mem_printf("%s/history", page);
     add_response(report, history, "history", json_object_with("ref", name));
-    AUTO_FREE char *below = mem_printf("runs?parent=%s&limit=%d", run, CHILDREN_MAX);
+    AUTO_FREE char *below =
+        mem_printf("runs?parent=%s&limit=%d&first_run=1", run, CHILDREN_MAX);
     json_t *children = json_object_with("parent", run);
     json_put_i64(children, "limit", CHILDREN_MAX);
+    if (json_flag(details, "repeated")) {
+        json_put_bool(children, "first_run", true);
+    }
     if (json_array_size(add_response(report, below, "runs", children)) > 1) {
         AUTO_FREE char *summary = mem_printf("sweeps/%s/summary", run);
         add_response(report, summary, "summary", json_object_with("sweep", run));

@@ -4,32 +4,9 @@
 #include "client/reports/run_diff.h"
 
 #include "base/json_reader.h"
+#include "client/connection/results.h"
 #include "client/reports/metric_diff.h"
 #include "package/manifest.h"
-
-const json_t *trial_last_attempt(const json_t *trial)
-{
-    const json_t *list = json_object_get(trial, "attempts_list");
-    return json_array_get(list, json_array_size(list) - 1);
-}
-
-json_t *trial_revision(const json_t *revisions, const json_t *trial)
-{
-    json_int_t start = json_int(trial_last_attempt(trial), "assigned_time");
-    json_t *found = NULL;
-    json_int_t newest = -1;
-    size_t i = 0;
-    json_t *revision = NULL;
-    json_array_foreach(revisions, i, revision)
-    {
-        json_int_t time = json_int(revision, "time");
-        if (found == NULL || (time <= start && time >= newest)) {
-            found = revision;
-            newest = time;
-        }
-    }
-    return json_incref(found);
-}
 
 static void put_both(json_t *rows, const char *what, const char *then, const char *now)
 {

@@ -9,12 +9,6 @@
 
 struct look;
 
-/* Borrowed; NULL if the trial has not run. */
-const json_t *trial_last_attempt(const json_t *trial);
-
-/* The revision of the sweep file that the trial's last attempt ran with. Owned. */
-json_t *trial_revision(const json_t *revisions, const json_t *trial);
-
 /* Fills `report` (docs/reference/json.md) by comparing `trial` with the only trial of
  * the sweep `new_sweep`. Its `files` stay empty. */
 enum err_code run_diff(struct look *look,

@@ -23,7 +23,8 @@ static struct figure_panel *add_panel(struct figure *figure, const json_t *respo
     double low = (double)INFINITY;
     double high = -(double)INFINITY;
     for (size_t c = 0; c < json_array_size(curves); c++) {
-        capacity += json_array_size(json_object_get(json_array_get(curves, c), "step"));
+        capacity +=
+            3 * json_array_size(json_object_get(json_array_get(curves, c), "step"));
     }
     range.values = mem_alloc_array(capacity, sizeof *range.values);
     for (size_t c = 0; c < json_array_size(curves); c++) {
@@ -34,6 +35,12 @@ static struct figure_panel *add_panel(struct figure *figure, const json_t *respo
             low = step < low ? step : low;
             high = step > high ? step : high;
             range.values[range.len++] = number_at(values, i);
+        }
+        const json_t *curve = json_array_get(curves, c);
+        const json_t *lows = json_object_get(curve, "min");
+        for (size_t i = 0; i < json_array_size(lows) && curve_place(curve) > 0; i++) {
+            range.values[range.len++] = number_at(lows, i);
+            range.values[range.len++] = number_at(json_object_get(curve, "max"), i);
         }
     }
     struct scale y = value_scale(&range);
@@ -74,7 +81,8 @@ static struct figure_line *add_line(struct figure *figure,
 }
 
 /* Returns the number of values that are not finite. */
-static size_t add_points(struct figure_line *line, const json_t *curve)
+static size_t
+add_points(struct figure_line *line, const json_t *curve, const struct scale *y)
 {
     const json_t *steps = json_object_get(curve, "step");
     const json_t *values = json_object_get(curve, "value");
@@ -84,7 +92,18 @@ static size_t add_points(struct figure_line *line, const json_t *curve)
         line_add_point(line, number_at(steps, i), number_at(values, i));
         gaps += isnan(number_at(values, i)) ? 1 : 0;
     }
-    return gaps;
+    const json_t *lows = json_object_get(curve, "min");
+    for (size_t i = 0; i < json_array_size(lows) && line->style == LINE_SERIES; i++) {
+        double low = fmax(number_at(lows, i), y->low);
+        double high = fmin(number_at(json_object_get(curve, "max"), i), y->high);
+        const struct figure_spread range = {
+            { number_at(steps, i), low / 2 + high / 2 }, high / 2 - low / 2
+        };
+        if (low <= high && !isnan(number_at(lows, i))) {
+            vec_push(&line->spreads, range);
+        }
+    }
+    return gaps + (size_t)json_int(curve, "not_finite");
 }
 
 struct figure_panel *curves_figure(struct figure *figure,
@@ -96,15 +115,23 @@ struct figure_panel *curves_figure(struct figure *figure,
     size_t len = json_array_size(curves);
     long long trials = json_int(response, "trials");
     size_t gaps = 0;
+    bool is_thinned = false;
     for (size_t i = len; i > 0; i--) { /* the best last, above the others */
         const json_t *curve = json_array_get(curves, i - 1);
-        gaps += add_points(add_line(figure, subject, panel, curve), curve);
+        is_thinned |= json_object_get(curve, "min") != NULL;
+        gaps +=
+            add_points(add_line(figure, subject, panel, curve), curve, &panel->y.scale);
     }
     figure->title = figure_text(figure, "%s: learning curves", subject->name);
     figure->description = figure_text(figure, "%s by step, with one line per %s.",
                                       panel->y.title, subject->noun);
     if ((long long)len < trials) {
         figure_note(figure, "Shown: %zu of %lld %ss.", len, trials, subject->noun);
+    }
+    if (is_thinned) {
+        figure_note(
+            figure,
+            "Long curves show means of adjacent steps, and the best also their range.");
     }
     if (gaps > 0) {
         figure_note(figure, "Not shown: values that are NaN or infinite.");

@@ -7,6 +7,7 @@
 /* An event: its id, and what a later one with the same id would hardly share. */
 struct mark {
     int64_t id, time_ms, run, seq;
+    int64_t deletions; /* so far; they are no events */
 };
 
 struct cache {
@@ -49,7 +50,9 @@ void cache_destroy(struct cache *cache)
 
 static struct mark mark_of(struct store_reader *reader, int64_t id)
 {
-    struct mark mark = { .id = id };
+    struct mark mark = { .id = id,
+                         .deletions =
+                             stmt_i64(stmt_use(&reader->db, SQL_DELETIONS), 0) };
     struct stmt *row = stmt_of(&reader->db, SQL_EVENT_MARK, (uint64_t)id);
     if (stmt_next(row)) {
         mark.time_ms = col_i64(row, 0);
@@ -62,7 +65,8 @@ static struct mark mark_of(struct store_reader *reader, int64_t id)
 
 static bool same(struct mark a, struct mark b)
 {
-    return a.id == b.id && a.time_ms == b.time_ms && a.run == b.run && a.seq == b.seq;
+    return a.id == b.id && a.time_ms == b.time_ms && a.run == b.run && a.seq == b.seq
+           && a.deletions == b.deletions;
 }
 
 static bool too_many(struct store_reader *reader, uint64_t sweep_run)

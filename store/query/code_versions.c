@@ -49,14 +49,10 @@ static const char *library_name(const char *key)
                : NULL;
 }
 
-void put_libraries(struct db *db, json_t *trial, uint64_t sweep)
+json_t *code_files_read(struct db *db, uint64_t sweep, const char *digest)
 {
-    const char *digest = json_str(json_object_get(trial, "tags"), TAG_CODE_LIBRARIES);
-    if (digest == NULL) {
-        return;
-    }
     AUTO_JSON json_t *files = json_object();
-    json_t *libraries = json_object();
+    json_t *named = json_object();
     const char *key = NULL;
     json_t *version = NULL;
     struct stmt *row = stmt_of(db, SQL_CODE_FILES_OF, sweep);
@@ -66,9 +62,19 @@ void put_libraries(struct db *db, json_t *trial, uint64_t sweep)
     }
     json_object_foreach(files, key, version)
     {
-        json_put(libraries, text_or(library_name(key), key), json_incref(version));
+        if (!str_eq_c(str_from(json_string_value(version)), CODE_HASH_OUTPUT)) {
+            json_put(named, text_or(library_name(key), key), json_incref(version));
+        }
     }
-    json_put(trial, "libraries", libraries);
+    return named;
+}
+
+void put_libraries(struct db *db, json_t *trial, uint64_t sweep)
+{
+    const char *digest = json_str(json_object_get(trial, "tags"), TAG_CODE_LIBRARIES);
+    if (digest != NULL) {
+        json_put(trial, "libraries", code_files_read(db, sweep, digest));
+    }
 }
 
 static void read_versions(struct comparison *self, uint64_t sweep)

@@ -11,6 +11,8 @@
  * ran. */
 json_t *
 code_versions_compare(struct db *db, const uint64_t *sweeps, size_t len) MUST_USE;
+/* The hashes of a version's files by path, or the versions of libraries by name. */
+json_t *code_files_read(struct db *db, uint64_t sweep, const char *digest) MUST_USE;
 /* Adds `libraries`, the versions by name, to a trial that has its `tags`. */
 void put_libraries(struct db *db, json_t *trial, uint64_t sweep);
 /* When the code last changed, if an earlier result has no version; else 0. */

@@ -12,7 +12,7 @@
 #include "store/query/subject.h"
 #include "store/track/track.h"
 
-/* ---- downsample.c: selects a subset of rows that looks the same in a plot. Adjacent
+/* ---- downsample.c: selects a subset of trials that looks the same in a plot. Adjacent
  * rows share a bucket, and each bucket keeps its first and last row, its minimum and
  * maximum, and its first row without a value. The best value so far is therefore
  * preserved. */
@@ -123,6 +123,12 @@ size_t reports_read(const struct subject *subject,
 
 /* The trial's result by the subject's `read`, averaged over its runs; NaN: no curve. */
 double reports_result(const struct subject *subject, uint64_t run, int64_t key);
+/* A run's steps and values in the order of the steps, and optionally their times. */
+struct stmt *curve_stmt(struct db *db, uint64_t run, int64_t key, bool with_times);
+/* `len`, or one less if the last point is no part of the curve; see
+ * metric_ends_with_result. */
+size_t curve_len_without_result(
+    struct db *db, uint64_t run, int64_t key, const int64_t *steps, size_t len);
 /* The steps and values that reports_read reads. */
 struct stmt *
 reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t limit);

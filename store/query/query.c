@@ -6,7 +6,6 @@
 #include <math.h>
 
 #include "core/value.h"
-#include "store/repeat_metrics.h"
 
 struct page arg_page(struct json_reader *args)
 {
@@ -18,6 +17,20 @@ struct page arg_page(struct json_reader *args)
                          page.limit < 0 ? "limit" : "offset");
     }
     return page;
+}
+
+double arg_smoothing(struct json_reader *args)
+{
+    const char *text = "0";
+    double weight = 0;
+    json_read_opt_str(args, "smooth", &text);
+    if (num_parse_f64(str_from(text), &weight) != ERR_OK || weight < 0 || weight >= 1) {
+        json_reader_fail(
+            args, ERR_USAGE,
+            "smooth is '%.50s', expected a weight from 0 to below 1, such as 0.9",
+            text);
+    }
+    return weight;
 }
 
 int64_t arg_attempt(struct json_reader *args)
@@ -192,24 +205,6 @@ void put_tags(struct store_reader *reader, json_t *object, uint64_t run)
     while (stmt_next(row)) {
         put_named(tags, col_text(row, 0), typed_value(VALUE_STR, col_text(row, 1)));
     }
-}
-
-void put_metrics(struct store_reader *reader, json_t *object, uint64_t run)
-{
-    json_t *metrics = json_object();
-    json_put(object, "metrics", metrics);
-    struct map_u64 CLEANUP(map_u64_fini) repeated = repeated_params(&reader->db, run);
-    json_t *names = NULL;
-    struct stmt *row = stmt_of(&reader->db, SQL_LATEST_OF, run);
-    while (stmt_next(row)) {
-        put_named(metrics, col_text(row, 0), json_f64(col_f64(row, 2)));
-        if (map_u64_has(&repeated, col_u64(row, 8))) {
-            names = names != NULL ? names : put_array(object, "repeated_params");
-            json_push(names, json_utf8(col_text(row, 0)));
-        }
-    }
-    /* Only a writer repairs the home of an earlier release. */
-    repeat_metrics_put(&reader->db, run, metrics);
 }
 
 /* The check takes system calls, so a query makes it once for each sweep. */

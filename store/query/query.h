@@ -115,6 +115,8 @@ enum {
     ATTEMPT_NONE = -2
 };
 int64_t arg_attempt(struct json_reader *args);
+/* `smooth`: the weight of curve_smooth, as a string; 0 without it. */
+double arg_smoothing(struct json_reader *args);
 
 /* ---- names that are meant ---- */
 
@@ -139,7 +141,7 @@ json_t *value_json(struct value value) MUST_USE;
 
 /* A stored parameter with its declared type; a text that does not parse stays text. */
 json_t *typed_value(int64_t kind, const char *text) MUST_USE;
-/* Members `params`, `tags` and `metrics` (latest values) of a run. */
+/* Members `params`, `tags` and `metrics` (see results/run_results.h) of a run. */
 void put_params(struct store_reader *reader, json_t *object, uint64_t run);
 /* `params` without what a trial's program has logged. */
 void put_chosen_params(struct store_reader *reader, json_t *trial, uint64_t run);
@@ -214,7 +216,7 @@ void push_artifacts_below(struct store_reader *reader,
                           uint64_t run,
                           const char *path,
                           json_t *array);
-/* With the last value of each metric. */
+/* With their metrics. */
 void push_trials_measured(struct store_reader *reader, struct stmt *row, json_t *array);
 void push_runs(struct store_reader *reader, struct stmt *row, json_t *array);
 /* Adds the child of the run `id` that `winnow best` would print, as `best` and

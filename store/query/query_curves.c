@@ -7,7 +7,7 @@
  *
  * The best trials come first, by rank, followed by an even sample of all started
  * trials. Unfinished trials and those that violate a constraint have no rank. Long
- * curves are downsampled, keeping extremes.
+ * curves are thinned (curve_buckets.h), after the weight `smooth` has been applied.
  *
  * `key` selects the metric of the curves, and `metric` and `goal` the ranking. A sweep
  * keeps its own ranking if only `metric` is given, which then acts as `key`.
@@ -19,6 +19,7 @@
 
 #include "base/minmax.h"
 #include "core/states.h"
+#include "store/query/curve_buckets.h"
 #include "store/query/internal.h"
 
 #define CURVES_DEFAULT 60
@@ -53,6 +54,7 @@ struct curve_source {
     const struct columns *columns;
     int64_t key;   /* of the metric */
     size_t points; /* of a curve at most; 0: the default */
+    double smoothing;
 };
 
 static void read_points(struct stmt *row, struct curve_points *out)
@@ -63,29 +65,63 @@ static void read_points(struct stmt *row, struct curve_points *out)
     }
 }
 
-/* A member that lacks the metric has the mean curve of its children. */
+static void
+read_own_curve(struct db *db, uint64_t run, int64_t key, struct curve_points *out)
+{
+    read_points(curve_stmt(db, run, key, false), out);
+    out->steps.len = out->values.len =
+        curve_len_without_result(db, run, key, out->steps.ptr, out->steps.len);
+}
+
+/* Keeps the steps that both have. `mean` is that of `runs` others so far. */
+static void
+add_to_mean(struct curve_points *mean, const struct curve_points *curve, size_t runs)
+{
+    size_t len = 0;
+    for (size_t i = 0, k = 0; i < mean->steps.len && k < curve->steps.len;) {
+        int64_t step = mean->steps.ptr[i];
+        int64_t other = curve->steps.ptr[k];
+        if (step == other) {
+            double value = mean->values.ptr[i];
+            mean->steps.ptr[len] = step;
+            mean->values.ptr[len++] =
+                value + (curve->values.ptr[k] - value) / (double)(runs + 1);
+        }
+        i += step <= other;
+        k += other <= step;
+    }
+    mean->steps.len = mean->values.len = len;
+}
+
+static void read_mean_of_repeats(struct db *db,
+                                 uint64_t trial,
+                                 int64_t key,
+                                 struct curve_points *out)
+{
+    struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial);
+    for (size_t runs = 0; stmt_next(row); runs++) {
+        struct curve_points CLEANUP(curve_points_fini) own = { .steps = { 0 } };
+        read_own_curve(db, col_u64(row, 0), key, runs == 0 ? out : &own);
+        if (runs > 0) {
+            add_to_mean(out, &own, runs);
+        }
+    }
+}
+
+/* A repeated trial has the mean curve of its runs, as far as they share steps, and a
+ * member that lacks the metric that of its children. */
 static void
 read_curve(const struct curve_source *source, uint64_t run, struct curve_points *out)
 {
     struct db *db = &source->subject->reader->db;
-    struct joined_range range = joined_range(db, run);
-    bool joined = range.from < range.newest;
-    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : SQL_CURVE_POINTS, run);
-    bind_i64(row, source->key);
-    bind_i64(row, joined ? range.from : range.newest);
-    if (joined) {
-        bind_i64(row, INT64_MAX);
-        bind_i64(row, 0);
+    if (stmt_u64(stmt_of(db, SQL_HAS_REPEATS, run)) != 0) {
+        read_mean_of_repeats(db, run, source->key, out);
     }
-    read_points(row, out);
-    size_t len = out->steps.len;
-    if (len > 1 && out->steps.ptr[len - 1] == out->steps.ptr[len - 2]
-        && metric_ends_with_result(db, run, source->key)) {
-        out->steps.len = out->values.len = len - 1;
+    if (out->steps.len == 0) {
+        read_own_curve(db, run, source->key, out);
     }
     if (out->steps.len == 0 && source->subject->members != NULL) {
-        row = folds_stmt(db, SQL_CURVE_OF_FOLDS, run, source->key);
-        read_points(row, out);
+        read_points(folds_stmt(db, SQL_CURVE_OF_FOLDS, run, source->key), out);
     }
 }
 
@@ -93,18 +129,10 @@ static void push_curve(const struct curve_source *source, uint64_t run, json_t *
 {
     struct curve_points CLEANUP(curve_points_fini) points = { .steps = { 0 } };
     read_curve(source, run, &points);
-    const double *values = points.values.ptr;
-    size_t len = points.steps.len;
-    AUTO_FREE bool *keep = mem_alloc_array(len + 1, sizeof *keep);
-    json_t *x = put_array(curve, "step");
-    json_t *y = put_array(curve, "value");
-    downsample(values, len, source->points, keep);
-    for (size_t i = 0; i < len; i++) {
-        if (keep[i]) {
-            json_push(x, json_integer(points.steps.ptr[i]));
-            json_push(y, isfinite(values[i]) ? json_real(values[i]) : json_null());
-        }
-    }
+    curve_smooth(points.values.ptr, points.values.len, source->smoothing);
+    AUTO_VEC curve_buckets buckets =
+        curve_thin(points.values.ptr, points.values.len, source->points);
+    curve_put_buckets(&buckets, points.steps.ptr, points.values.ptr, curve);
 }
 
 /* The trial's curve, unless it has no point of the metric. */
@@ -232,6 +260,7 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
     json_read_opt_str(args, "numbers", &numbers);
     json_read_opt_i64(args, "limit", &limit);
     json_read_opt_i64(args, "points", &points);
+    double smoothing = arg_smoothing(args);
     if (points < 1 && json_object_get(args->object, "points") != NULL) {
         json_reader_fail(args, ERR_USAGE, "'points' must be at least 1");
     }
@@ -251,6 +280,7 @@ json_t *query_curves(struct store_reader *reader, struct json_reader *args)
         .columns = subject_runs(&subject),
         .key = search_name(&reader->db, text_or(key, subject.objective.metric)),
         .points = (size_t)points,
+        .smoothing = smoothing,
     };
     json_t *result = json_object();
     subject_put_objective(&subject, result);

@@ -6,7 +6,7 @@
  * and each run costs a few index lookups. It never enters the root again, so it ends
  * even if a damaged store has a cycle of parents. */
 #include "store/query/cell_labels.h"
-#include "store/query/query.h"
+#include "store/query/results/run_results.h"
 
 struct walk {
     struct db *db;
@@ -104,11 +104,7 @@ push_current(struct store_reader *reader, const struct walk *walk, json_t *runs)
     json_t *run = json_array_get(runs, json_array_size(runs) - 1);
     /* Above its repeats, a trial's row stands for its first run. */
     if (walk->depth < walk->depth_max) {
-        struct stmt *own = stmt_of(walk->db, SQL_FIRST_RUN_METRICS, walk->run);
-        while (stmt_next(own)) {
-            put_named(json_object_get(run, "metrics"), col_text(own, 0),
-                      json_f64(col_f64(own, 1)));
-        }
+        (void)put_first_run(reader, run, walk->run);
     }
     struct stmt *parent = stmt_of(walk->db, SQL_PARENT_NAME, walk->run);
     if (stmt_next(parent)) {

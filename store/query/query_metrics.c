@@ -69,7 +69,9 @@ bool metric_ends_with_result(struct db *db, uint64_t run, int64_t key)
 /* The latest of every key of the history, as the table has it. */
 static void latest(struct store_reader *reader, const struct ref *ref, json_t *array)
 {
-    struct stmt *row = stmt_of(&reader->db, SQL_LATEST_OF, ref->run);
+    bool is_repeated = stmt_u64(stmt_of(&reader->db, SQL_HAS_REPEATS, ref->run)) != 0;
+    struct stmt *row =
+        stmt_of(&reader->db, is_repeated ? SQL_OWN_LATEST_OF : SQL_LATEST_OF, ref->run);
     while (stmt_next(row)) {
         json_t *item = json_object();
         json_push(array, item);

@@ -6,6 +6,7 @@
 
 #include "store/query/cell_labels.h"
 #include "store/query/internal.h"
+#include "store/query/results/run_results.h"
 
 /* Rows asked for at once: a few screens. */
 #define ROWS_MAX 500
@@ -138,7 +139,7 @@ order_in_store(struct store_reader *reader, struct search *search, json_t *numbe
     while (stmt_next(row)) {
         vec_push(&search->experiments, col_i64(row, 0));
     }
-    search_run(&reader->db, search, &page);
+    results_search(&reader->db, search, &page);
     put_numbers(reader, search->parent, &page, numbers);
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/access/access.h"
+#include "store/query/browse/arguments.h"
 #include "store/query/browse/browse.h"
 #include "store/query/lineage/lineage.h"
 
@@ -107,6 +108,9 @@ void put_children(struct store_reader *reader,
         return;
     }
     json_put_i64(run, "children", children);
+    if (stmt_u64(stmt_of(&reader->db, SQL_HAS_REPEATS, key)) != 0) {
+        json_put_bool(run, "repeated", true);
+    }
     if (strcmp(json_text(run, "kind"), "run") == 0
         && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, key)) != 0) {
         put_parent_value(reader, json_text(run, "run_id"), run);
@@ -141,6 +145,16 @@ static json_t *push_folded(struct store_reader *reader, struct stmt *row, json_t
     return runs;
 }
 
+/* Nothing unless it is a repeated trial. */
+static void push_first_run(struct store_reader *reader, uint64_t trial, json_t *runs)
+{
+    AUTO_JSON json_t *own = json_array();
+    push_runs(reader, stmt_of(&reader->db, SQL_RUN_ONE, trial), own);
+    if (row_show_first_run(reader, json_array_get(own, 0), trial)) {
+        json_array_extend(runs, own);
+    }
+}
+
 /* One level of a filtered or sorted tree: the runs that match or have a match below. */
 static json_t *
 search_level(struct store_reader *reader, struct json_reader *args, struct page page)
@@ -155,7 +169,7 @@ search_level(struct store_reader *reader, struct json_reader *args, struct page 
     AUTO_SEARCH_PAGE struct search_page found = { .token = NULL };
     size_t len = level.runs.len;
     if (search->order.keys.len > 0) {
-        search_set_page(&reader->db, search, &level, (size_t)page.offset, &found);
+        selection_page(reader, &selection, &level, (size_t)page.offset, &found);
     }
     /* By default as without a filter: children as they were created, others newest
      * first. */
@@ -165,7 +179,12 @@ search_level(struct store_reader *reader, struct json_reader *args, struct page 
     }
     json_t *runs = json_array();
     for (size_t i = 0; i < found.runs.len; i++) {
-        push_folded(reader, stmt_of(&reader->db, SQL_RUN_ONE, found.runs.ptr[i]), runs);
+        if (found.runs.ptr[i] == search->parent) {
+            push_first_run(reader, search->parent, runs);
+        } else {
+            push_folded(reader, stmt_of(&reader->db, SQL_RUN_ONE, found.runs.ptr[i]),
+                        runs);
+        }
     }
     return runs;
 }
@@ -188,11 +207,15 @@ json_t *query_runs(struct store_reader *reader, struct json_reader *args)
         return search_level(reader, args, page);
     }
     AUTO_REF struct ref ref = ref_find(reader, sweep != NULL ? sweep : parent);
+    json_t *runs = json_array();
+    if (browse_read_flag(args, "first_run") && parent != NULL && page.offset == 0) {
+        push_first_run(reader, ref.run, runs);
+    }
     if (is_folded) {
         return push_folded(reader,
                            sweep != NULL ? stmt_of(&reader->db, SQL_RUN_ONE, ref.run)
                                          : level_of(reader, ref.run, page),
-                           json_array());
+                           runs);
     }
     struct stmt *row = sweep != NULL ? stmt_of(&reader->db, SQL_RUNS_BELOW, ref.run)
                        : parent != NULL
@@ -200,7 +223,6 @@ json_t *query_runs(struct store_reader *reader, struct json_reader *args)
                            : stmt_use(&reader->db, SQL_RUNS);
     bind_i64(row, page.limit);
     bind_i64(row, page.offset);
-    json_t *runs = json_array();
     while (stmt_next(row)) {
         push_run(reader, row, runs);
         reader_spill(reader, runs);

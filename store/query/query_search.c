@@ -7,6 +7,7 @@
 #include "base/base.h"
 #include "base/json_reader.h"
 #include "store/query/cell_labels.h"
+#include "store/query/results/run_results.h"
 
 /* MLflow's limits and default. */
 #define PAGE_RUNS_MAX     50000
@@ -114,14 +115,28 @@ static json_t *answer(struct store_reader *reader,
     while (search->every_experiment && stmt_next(row)) {
         vec_push(&search->experiments, col_i64(row, 0));
     }
-    search_run(&reader->db, search, &page);
+    results_search(&reader->db, search, &page);
     json_t *result = json_object();
     json_t *found = put_array(result, name);
     for (size_t i = 0; i < page.runs.len; i++) {
         push(reader, stmt_of(&reader->db, one, page.runs.ptr[i]), found);
+        if (search->repeats_apart) {
+            (void)put_first_run(reader, json_array_get(found, i), page.runs.ptr[i]);
+        }
     }
     json_put_optional(result, "next_page_token", page.token);
     return result;
+}
+
+static bool names_one_run(const struct filter *filter)
+{
+    bool found = false;
+    for (size_t i = 0; i < filter->clauses.len; i++) {
+        const struct filter_clause *clause = &filter->clauses.ptr[i];
+        found |= clause->key.name == NULL && clause->key.field == FIELD_RUN_ID
+                 && clause->op == FILTER_EQ;
+    }
+    return found;
 }
 
 json_t *query_search(struct store_reader *reader, struct json_reader *args)
@@ -139,6 +154,7 @@ json_t *query_search(struct store_reader *reader, struct json_reader *args)
     AUTO_REF struct ref below_ref = ref_find(reader, below);
     search.parent = parent_ref.run;
     search.below = below_ref.run;
+    search.repeats_apart = search.parent == 0 && !names_one_run(&search.filter);
     cell_labels_apply(&reader->db, search.parent, &search.filter);
     return answer(reader, &search, "runs", SQL_RUN_ONE, push_runs);
 }

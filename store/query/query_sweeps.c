@@ -39,6 +39,7 @@ enum sweep_column {
     COL_EXPERIMENT,
     COL_INTERNAL,
     COL_OWNER,
+    COL_DELETED,
 };
 
 /* Columns of SQL_SWEEP_COUNTS. */
@@ -358,6 +359,9 @@ static void put_membership(struct store_reader *reader, json_t *sweep, struct st
     put_col_text(sweep, "experiment", row, COL_EXPERIMENT);
     if (col_i64(row, COL_INTERNAL) != 0) {
         json_put_bool(sweep, "internal", true);
+    }
+    if (col_i64(row, COL_DELETED) != 0) {
+        json_put_bool(sweep, "deleted", true);
     }
     put_col_text(sweep, "owner", row, COL_OWNER);
     put_next(reader, sweep, row);

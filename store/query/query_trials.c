@@ -5,6 +5,7 @@
 #include "core/spec/results.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
+#include "store/query/results/run_results.h"
 
 #include <math.h>
 
@@ -81,6 +82,8 @@ void put_exclusion(struct db *db, json_t *trial, uint64_t run)
     if (stmt_next(reason)) {
         put_col_text(trial, "exclusion_reason", reason, 0);
         stmt_end(reason);
+    } else if (stmt_i64(stmt_of(db, SQL_RUN_IS_DELETED, run), 0) != 0) {
+        json_put_str(trial, "exclusion_reason", "deleted");
     }
 }
 
@@ -191,7 +194,6 @@ json_t *query_trials(struct store_reader *reader, struct json_reader *args)
     return trials;
 }
 
-/* The last value of each metric. */
 static void measure(const struct subject *subject, json_t *trials)
 {
     for (size_t i = 0; i < json_array_size(trials); i++) {
@@ -440,6 +442,7 @@ json_t *trial_show(struct store_reader *reader, const struct ref *ref)
     put_runs(reader, trial, ref->run);
     put_logged(reader, trial, ref->run);
     put_metrics(reader, trial, ref->run);
+    put_result_details(reader, trial, ref->run);
     put_tags(reader, trial, ref->run);
     put_libraries(&reader->db, trial, ref->parent);
     put_attempts(reader, trial, ref->run);

@@ -24,6 +24,29 @@ reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t li
     return row;
 }
 
+struct stmt *curve_stmt(struct db *db, uint64_t run, int64_t key, bool with_times)
+{
+    struct joined_range range = joined_range(db, run);
+    bool joined = range.from < range.newest;
+    enum sql_id own = with_times ? SQL_CURVE_TIMED_POINTS : SQL_CURVE_POINTS;
+    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
+    bind_i64(row, key);
+    bind_i64(row, joined ? range.from : range.newest);
+    if (joined) {
+        bind_i64(row, INT64_MAX);
+        bind_i64(row, 0);
+    }
+    return row;
+}
+
+size_t curve_len_without_result(
+    struct db *db, uint64_t run, int64_t key, const int64_t *steps, size_t len)
+{
+    return len
+           - (len > 1 && steps[len - 1] == steps[len - 2]
+              && metric_ends_with_result(db, run, key));
+}
+
 size_t reports_read(const struct subject *subject,
                     uint64_t run,
                     int64_t key,

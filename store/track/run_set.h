@@ -64,12 +64,22 @@ struct search_column search_set_column(struct db *db,
 /* Removes the runs that do not match the filter. */
 void search_set_filter(struct db *db, const struct search *search, struct run_set *set);
 
+/* May give runs that lack a metric a value by which they sort. */
+struct search_fill {
+    void (*fn)(void *ctx,
+               const struct run_set *set,
+               const char *metric,
+               struct search_column *column);
+    void *ctx;
+};
+
 /* Appends `search->max` runs in the search's order, beginning with number `offset`.
- * Leaves only these in the set. */
+ * Leaves only these in the set. `fill` may be NULL. */
 void search_set_page(struct db *db,
                      struct search *search,
                      struct run_set *set,
                      size_t offset,
+                     const struct search_fill *fill,
                      struct search_page *page_out);
 
 /* Appends " FROM … WHERE …" for the index entries `x` of a metric, parameter or tag.

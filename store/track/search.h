@@ -92,6 +92,17 @@ enum search_view {
     SEARCH_ALL
 };
 
+struct run_set;
+struct search;
+typedef void search_value_fn(void *ctx, size_t position, double value);
+/* Visits the runs of the set that have another value of the metric than the last. */
+typedef void search_overlay_fn(struct db *db,
+                               const struct search *search,
+                               const struct run_set *set,
+                               const char *metric,
+                               search_value_fn *visit,
+                               void *ctx);
+
 struct search {
     enum filter_of of;
     struct filter filter;
@@ -104,6 +115,8 @@ struct search {
     bool own;        /* only sweeps and logged runs that the caller created */
     uint64_t parent; /* only its children; 0: any */
     uint64_t below;  /* only this run and what is below it; 0: any */
+    search_overlay_fn *overlay; /* for searches in a set; NULL: none */
+    bool repeats_apart; /* for that: a repeated trial stands for its first run */
     size_t max;
     const char *token; /* page_token, borrowed; NULL: the first page */
     int only;          /* tests: this way alone, from 1; 0: race them */

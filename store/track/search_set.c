@@ -8,6 +8,8 @@
 
 #include <math.h>
 
+#include "core/tracking/tracking.h"
+
 /* Steps of SQLite that an index scan may take for each run of the set. */
 #define INDEX_STEPS_PER_RUN 30
 /* Smaller sets are always looked up. */
@@ -171,6 +173,14 @@ static void read_by_lookup(const struct scan *scan, const struct filter_key *key
     scan_rows(scan, &sql);
 }
 
+static void replace_value(void *ctx, size_t position, double value)
+{
+    struct search_column *column = ctx;
+    column->values[position] = isnan(value)
+                                   ? (struct search_value){ .rank = SEARCH_NAN }
+                                   : (struct search_value){ .number = value };
+}
+
 struct search_column search_set_column(struct db *db,
                                        const struct search *search,
                                        const struct run_set *set,
@@ -189,6 +199,9 @@ struct search_column search_set_column(struct db *db,
     if (column.len > 0
         && !(can_scan_index(&scan, key) && read_by_index(&scan, &reader))) {
         read_by_lookup(&scan, key);
+    }
+    if (search->overlay != NULL && key->entity == FILTER_METRIC) {
+        search->overlay(db, search, set, key->name, replace_value, &column);
     }
     return column;
 }
@@ -244,19 +257,35 @@ static void match_by_lookup(const struct scan *scan, const struct filter_clause 
     scan_rows(scan, &sql);
 }
 
+struct rematch {
+    const struct filter_clause *clause;
+    bool *marks;
+};
+
+static void match_value(void *ctx, size_t position, double value)
+{
+    struct rematch *self = ctx;
+    self->marks[position] = filter_matches_number(self->clause, value);
+}
+
 void search_set_filter(struct db *db, const struct search *search, struct run_set *set)
 {
     for (size_t i = 0; i < search->filter.clauses.len && set->runs.len > 0; i++) {
         const struct filter_clause *clause = &search->filter.clauses.ptr[i];
         AUTO_FREE bool *marks = mem_alloc_array(set->runs.len, sizeof *marks);
         const struct scan scan = { db, search, set, on_match, marks };
-        if (can_scan_index(&scan, &clause->key) && match_by_index(&scan, clause)) {
-            run_set_keep(set, marks, clause->op != FILTER_IS_NULL);
-        } else {
+        bool by_index =
+            can_scan_index(&scan, &clause->key) && match_by_index(&scan, clause);
+        if (!by_index) {
             memset(marks, 0, set->runs.len * sizeof *marks);
             match_by_lookup(&scan, clause);
-            run_set_keep(set, marks, true);
         }
+        if (search->overlay != NULL && clause->key.entity == FILTER_METRIC
+            && clause->op < FILTER_LIKE) {
+            search->overlay(db, search, set, clause->key.name, match_value,
+                            &(struct rematch){ clause, marks });
+        }
+        run_set_keep(set, marks, !by_index || clause->op != FILTER_IS_NULL);
     }
 }
 
@@ -369,6 +398,7 @@ void search_set_page(struct db *db,
                      struct search *search,
                      struct run_set *set,
                      size_t offset,
+                     const struct search_fill *fill,
                      struct search_page *page_out)
 {
     if (offset >= set->runs.len || search->max == 0) {
@@ -386,6 +416,9 @@ void search_set_page(struct db *db,
     for (size_t i = 0; i < search->order.keys.len; i++) {
         const struct filter_key *key = &search->order.keys.ptr[i].key;
         struct search_column column = search_set_column(db, search, set, key);
+        if (fill != NULL && key->entity == FILTER_METRIC) {
+            fill->fn(fill->ctx, set, key->name, &column);
+        }
         vec_push(&candidates.columns, column);
         narrow_candidates(&candidates);
     }

@@ -130,6 +130,7 @@ static void change_tree(struct track *t, enum sql_id sql, uint64_t root)
     AUTO_SPARED_RUNS struct spared_runs spared = { .db = NULL };
     spare_runs(t->store, &t->op->who, root, false, &spared);
     stmt_do(stmt_of(t->db, sql, root));
+    stmt_do(stmt_use(t->db, SQL_COUNT_DELETION));
 }
 
 static void delete_run(struct track *t)

@@ -142,11 +142,11 @@ export function reported(report: Report, encoded: string, fields: URLSearchParam
   if (path === "tree" || path === "keys") {
     return below(report, path, fields.get("parent") ?? "");
   }
-  if (path === "metrics/get-history-bulk-interval") {
-    const metric = fields.get("metric_key") ?? "";
-    return { metrics: fields.getAll("run_ids").flatMap((run_id) =>
-      ((report.answers[`curve ${run_id} ${metric}`] ?? []) as unknown[][])
-        .map(([step, value, timestamp]) => ({ run_id, step, value, timestamp }))) };
+  if (path === "curves") {
+    return { curves: (fields.get("runs") ?? "").split(",").map((run_id) =>
+      (report.answers[`curve ${run_id} ${fields.get("key") ?? ""}`] as
+        { curves: unknown[] } | undefined)?.curves[0] ??
+        { run_id, points: 0, step: [], time: [], value: [] }) };
   }
   const whole = path + (fields.size > 0 ? "?" + fields.toString() : "");
   return report.answers[whole] ?? report.answers[path] ??

@@ -9,6 +9,7 @@ export interface Sweep {
   name: string;
   state: SweepState;
   interrupted?: boolean;
+  deleted?: boolean;
   /** Why nothing of it is running. */
   waiting?: string;
   cause?: string;
@@ -141,6 +142,11 @@ export interface RunDetails extends FoldMean {
   end_time?: number;
   params: Record<string, unknown>;
   metrics?: Record<string, number>;
+  /** How its metrics are read, unless they are last values. */
+  read?: string;
+  /** It has the mean of several runs, with these standard deviations. */
+  repeated?: boolean;
+  spreads?: Record<string, number>;
   /** The metrics that only repeat a parameter. */
   repeated_params?: string[];
   tags?: Record<string, string>;

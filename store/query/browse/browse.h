@@ -4,6 +4,7 @@
 #define STORE_QUERY_BROWSE_BROWSE_H
 
 #include "base/map.h"
+#include "store/query/results/run_results.h"
 #include "store/query/subject.h"
 #include "store/track/run_set.h"
 
@@ -20,7 +21,8 @@ struct selection {
     bool top_level;             /* only runs whose parent is not in the scope */
     bool only_parents;          /* only runs with children in the scope */
     bool nested;                /* the filter also lists the ancestors of its matches */
-    const char *filter;         /* its text; borrowed from the arguments */
+    bool has_first_run; /* a repeated trial is also listed among its own children */
+    const char *filter; /* its text; borrowed from the arguments */
 };
 
 /* Reads `view` and `internal`, and selects no experiment yet. */
@@ -72,6 +74,17 @@ struct tree_row {
 void children_summarize(struct store_reader *reader,
                         const struct selection *selection,
                         const struct tree_row *parent);
+
+/* As search_set_page. A parent that lacks a metric sorts by the value that its children
+ * give it. */
+void selection_page(struct store_reader *reader,
+                    struct selection *selection,
+                    struct run_set *runs,
+                    size_t offset,
+                    struct search_page *page_out);
+
+/* Names the row of a trial as its first run, if it is repeated. Returns whether so. */
+bool row_show_first_run(struct store_reader *reader, json_t *row, uint64_t run);
 
 /* ---- browse_cache.c: caches what sorting and filtering a table do not change: the
  * runs of its level, and the summaries of large families; also the matches of a

@@ -10,7 +10,7 @@
 #define CHILDREN_MIN 100
 
 struct level {
-    bool used, top_level, only_parents;
+    bool used, top_level, only_parents, has_first_run;
     uint64_t parent;
     VEC(uint64_t) runs; /* before the filter */
 };
@@ -72,7 +72,8 @@ static const struct level *find_or_read_level(struct browse_cache *cache,
         const struct level *level = &cache->levels[i];
         if (level->used && level->parent == parent
             && level->top_level == selection->top_level
-            && level->only_parents == selection->only_parents) {
+            && level->only_parents == selection->only_parents
+            && level->has_first_run == selection->has_first_run) {
             return level;
         }
     }
@@ -82,6 +83,7 @@ static const struct level *find_or_read_level(struct browse_cache *cache,
     *level = (struct level){ .used = db_ok(selection->db),
                              .top_level = selection->top_level,
                              .only_parents = selection->only_parents,
+                             .has_first_run = selection->has_first_run,
                              .parent = parent };
     for (size_t i = 0; i < set.runs.len; i++) {
         vec_push(&level->runs, set.runs.ptr[i]);
@@ -127,6 +129,7 @@ static void copy_summary(const json_t *from, json_t *to)
 {
     json_copy_member(from, "children", to, "children");
     json_copy_member(from, "best", to, "best");
+    json_copy_member(from, "repeated", to, "repeated");
 }
 
 void browse_cache_summarize(struct store_reader *reader,

@@ -3,7 +3,10 @@
  */
 #include "store/query/browse/browse.h"
 
+#include <math.h>
+
 #include "base/base.h"
+#include "store/query/query_matrix.h"
 
 static void put_best_trial(struct store_reader *reader, const struct tree_row *sweep)
 {
@@ -53,9 +56,79 @@ void children_summarize(struct store_reader *reader,
         any_member = any_member || child.is_member;
     }
     json_put_i64(parent->json, "children", count);
+    if (count > 0 && parent->kind == RUN_TRIAL && !any_member) {
+        json_put_bool(parent->json, "repeated",
+                      stmt_u64(stmt_of(&reader->db, SQL_HAS_REPEATS, parent->run))
+                          != 0);
+    }
     if (count > 0 && parent->kind == RUN_SWEEP) {
         put_best_trial(reader, parent);
     } else if (count > 0 && any_member && !parent->deleted) {
         put_best_logged(reader, parent);
     }
+}
+
+bool row_show_first_run(struct store_reader *reader, json_t *row, uint64_t run)
+{
+    if (!put_first_run(reader, row, run)) {
+        return false;
+    }
+    AUTO_FREE char *name = mem_printf("%s.1", json_text(row, "name"));
+    json_put_str(row, "name", name);
+    if (json_flag(row, "repeat_failed")) {
+        json_put_str(row, "status", "FAILED");
+        json_object_del(row, "state");
+    }
+    return true;
+}
+
+/* ---- sorting ---- */
+
+struct parent_sorter {
+    struct store_reader *reader;
+    const struct selection *selection;
+};
+
+static void fill_parents(void *ctx,
+                         const struct run_set *set,
+                         const char *metric,
+                         struct search_column *column)
+{
+    const struct parent_sorter *self = ctx;
+    struct db *db = &self->reader->db;
+    for (size_t i = 0; i < column->len && db_ok(db); i++) {
+        uint64_t run = set->runs.ptr[i];
+        if (column->values[i].rank != SEARCH_MISSING
+            || stmt_u64(stmt_of(db, SQL_CHILD_ANY, run)) == 0) {
+            continue;
+        }
+        AUTO_REF struct ref ref = ref_load(self->reader, run);
+        AUTO_JSON json_t *json = json_object_with("run_id", ref.run_id.hex);
+        const struct tree_row row = { run, ref.kind, .json = json };
+        browse_cache_summarize(self->reader, self->selection, &row, 1);
+        const json_t *best = json_object_get(json, "best");
+        const json_t *mean = json_object_get(best, "mean");
+        double value = 0;
+        if (strcmp(json_text(best, "metric"), metric) == 0
+            && json_f64_value(mean != NULL ? mean : json_object_get(best, "value"),
+                              &value)
+                   == ERR_OK
+            && !isnan(value)) {
+            column->values[i] = (struct search_value){ .number = value };
+        }
+    }
+}
+
+void selection_page(struct store_reader *reader,
+                    struct selection *selection,
+                    struct run_set *runs,
+                    size_t offset,
+                    struct search_page *page_out)
+{
+    struct parent_sorter sorter = { reader, selection };
+    const struct search_fill fill = { fill_parents, &sorter };
+    /* In a flat list, the children stand for themselves. */
+    bool is_level = selection->top_level || selection->search.parent != 0;
+    search_set_page(&reader->db, &selection->search, runs, offset,
+                    is_level ? &fill : NULL, page_out);
 }

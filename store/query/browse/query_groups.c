@@ -28,8 +28,9 @@ struct group {
 struct grouping {
     struct selection *selection;
     struct run_set runs;
-    struct search_column values; /* of the runs */
-    size_t *group_of;            /* index of each run's group */
+    struct search_column values;         /* of the runs */
+    size_t *group_of;                    /* index of each run's group */
+    struct run_set unfinished, left_out; /* runs without a result */
     VEC(struct group) groups;
 };
 
@@ -38,6 +39,8 @@ static void grouping_fini(struct grouping *grouping)
     run_set_fini(&grouping->runs);
     search_column_fini(&grouping->values);
     mem_free(grouping->group_of);
+    run_set_fini(&grouping->unfinished);
+    run_set_fini(&grouping->left_out);
     vec_fini(&grouping->groups);
 }
 
@@ -111,7 +114,26 @@ static json_t *statistics_json(const struct statistics *stats)
     return json;
 }
 
-/* Of a metric, by the index of each group; owned. */
+static void find_runs_without_result(struct grouping *grouping)
+{
+    const struct run_set *runs = &grouping->runs;
+    if (runs->runs.len == 0) {
+        return;
+    }
+    struct stmt *row =
+        stmt_of(grouping->selection->db, SQL_RUNS_WITHOUT_RESULT, runs->runs.ptr[0]);
+    bind_u64(row, runs->runs.ptr[runs->runs.len - 1]);
+    while (stmt_next(row)) {
+        struct run_set *set =
+            col_i64(row, 1) != 0 ? &grouping->unfinished : &grouping->left_out;
+        vec_push(&set->runs, col_u64(row, 0));
+    }
+    run_set_seal(&grouping->unfinished);
+    run_set_seal(&grouping->left_out);
+}
+
+/* Of a metric, by the index of each group; owned. As in a table of results, unfinished
+ * runs count only until one has finished. */
 static struct statistics *measure_groups(const struct grouping *grouping,
                                          const struct filter_key *metric)
 {
@@ -119,10 +141,19 @@ static struct statistics *measure_groups(const struct grouping *grouping,
     struct statistics *stats = mem_alloc_array(grouping->groups.len, sizeof *stats);
     AUTO_SEARCH_COLUMN struct search_column column =
         search_set_column(selection->db, &selection->search, &grouping->runs, metric);
+    AUTO_FREE struct statistics *so_far =
+        mem_alloc_array(grouping->groups.len, sizeof *so_far);
     for (size_t i = 0; i < column.len; i++) {
-        if (column.values[i].rank == SEARCH_VALUE) {
-            statistics_add(&stats[grouping->group_of[i]], column.values[i].number);
+        uint64_t run = grouping->runs.runs.ptr[i];
+        struct statistics *all =
+            run_set_has(&grouping->unfinished, run) ? so_far : stats;
+        if (column.values[i].rank == SEARCH_VALUE
+            && !run_set_has(&grouping->left_out, run)) {
+            statistics_add(&all[grouping->group_of[i]], column.values[i].number);
         }
+    }
+    for (size_t i = 0; i < grouping->groups.len; i++) {
+        stats[i] = stats[i].count > 0 ? stats[i] : so_far[i];
     }
     return stats;
 }
@@ -338,7 +369,11 @@ json_t *query_groups(struct store_reader *reader, struct json_reader *args)
         return result;
     }
     struct grouping CLEANUP(grouping_fini) grouping = { .selection = &selection };
+    selection.search.repeats_apart |= selection.search.parent == 0;
     find_groups(&grouping, &key);
+    if (columns.keys.len > 0 || order.metric != NULL) {
+        find_runs_without_result(&grouping);
+    }
     json_put_i64(result, "total", (int64_t)grouping.groups.len);
     sort_groups(&grouping, &order);
     keep_page(&grouping, page);

@@ -191,6 +191,7 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
                        && search->filter.clauses.len > 0;
     selection.top_level =
         selection.nested || (!flat && search->filter.clauses.len == 0);
+    search->repeats_apart |= !selection.top_level && search->parent == 0;
     selection.only_parents = browse_read_flag(args, "parents");
     AUTO_BROWSE_COLUMNS struct browse_columns columns = browse_read_columns(args);
     struct page range = browse_read_page(args);
@@ -203,7 +204,7 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
     }
     AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
     json_put_i64(result, "total", (int64_t)runs.runs.len);
-    search_set_page(&reader->db, search, &runs, (size_t)range.offset, &page);
+    selection_page(reader, &selection, &runs, (size_t)range.offset, &page);
     json_t *array = put_array(result, "rows");
     if (!db_ok(&reader->db)) {
         return result;
@@ -216,6 +217,11 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
     }
     put_cells(reader, &selection, &columns, &runs, rows);
     browse_cache_summarize(reader, &selection, rows, page.runs.len);
+    for (size_t i = 0; i < page.runs.len && search->repeats_apart; i++) {
+        if (row_show_first_run(reader, rows[i].json, rows[i].run)) {
+            json_put_i64(rows[i].json, "children", 0);
+        }
+    }
     if (selection.nested) {
         put_matches(browse_cache_matches(reader, &selection), rows, page.runs.len,
                     result);

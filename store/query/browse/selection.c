@@ -52,7 +52,9 @@ static void read_experiments(struct selection *selection, struct json_reader *ar
 struct selection selection_read_view(struct store_reader *reader,
                                      struct json_reader *args)
 {
-    struct selection selection = { .db = &reader->db, .search.of = FILTER_WINNOW };
+    struct selection selection = {
+        .db = &reader->db, .search = { .of = FILTER_WINNOW, .overlay = results_overlay }
+    };
     search_read_view(args, &selection.search);
     if (!browse_read_flag(args, "internal")) {
         struct stmt *row = stmt_use(&reader->db, SQL_BROWSE_INTERNAL);
@@ -78,6 +80,10 @@ struct selection selection_read(struct store_reader *reader, struct json_reader 
     read_experiments(&selection, args);
     AUTO_REF struct ref ref = ref_find(reader, parent);
     selection.search.parent = ref.run;
+    selection.has_first_run =
+        browse_read_flag(args, "first_run")
+        && stmt_u64(stmt_of(&reader->db, SQL_HAS_REPEATS, ref.run)) != 0;
+    selection.search.repeats_apart = selection.has_first_run;
     if (run_set_has(&selection.hidden, ref.run)) { /* it was requested by name */
         run_set_fini(&selection.hidden);
     }
@@ -141,6 +147,9 @@ static struct run_set find_children(const struct selection *selection)
         if (child.in_scope) {
             vec_push(&set.runs, child.run);
         }
+    }
+    if (selection->has_first_run && set.runs.len > 0) {
+        vec_push(&set.runs, selection->search.parent);
     }
     run_set_seal(&set);
     if (selection->only_parents) {

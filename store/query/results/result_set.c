@@ -93,22 +93,19 @@ static void choose_objective(struct result_set *set,
     set->results.maximize = choice->goal == GOAL_MAX;
 }
 
-struct objective result_objective(const struct result_set *set,
-                                  const struct result_run *run,
-                                  int64_t *key_out)
+struct run_reading result_reading(const struct result_set *set,
+                                  const struct result_run *run)
 {
+    struct db *db = &set->reader->db;
     if (run->objective == NULL) {
-        *key_out = set->key;
-        return (struct objective){ .metric = set->choice.metric,
-                                   .goal = set->choice.goal,
-                                   .read = set->read };
+        return (struct run_reading){ db, set->choice.metric, set->key,
+                                     .read = set->read };
     }
     struct objective own = *run->objective;
     IGNORE_ERR(objective_read_parse(text_or(set->given_read, ""), &own.read),
                "without one, its own applies");
-    own.read = objective_reads(&own);
-    *key_out = search_name(&set->reader->db, own.metric);
-    return own;
+    return (struct run_reading){ db, own.metric, search_name(db, own.metric),
+                                 .read = objective_reads(&own) };
 }
 
 const char *result_set_criterion(const struct result_set *set)
@@ -205,9 +202,8 @@ static void read_trials(const struct result_set *set)
         }
         if (run->repeat > 0
             && (sweep == NULL || !is_as_in_file(set, sweep) || isnan(run->value))) {
-            int64_t key = 0;
-            enum objective_read read = result_objective(set, run, &key).read;
-            (void)run_metric_read(&set->reader->db, run, key, read, &run->value);
+            struct run_reading how = result_reading(set, run);
+            (void)run_metric_read(how.db, run, how.key, how.read, &run->value);
         }
     }
 }

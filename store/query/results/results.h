@@ -45,6 +45,16 @@ struct result_set {
     bool counts_running;      /* no logged run has finished */
 };
 
+/* What a run is judged by. */
+struct run_reading {
+    struct db *db;
+    const char *metric; /* of the objective, borrowed; may be NULL */
+    int64_t key;        /* of that */
+    enum objective_read read;
+    int64_t likely_step; /* at which the objective has its value; only a shortcut */
+    int64_t only_key;    /* no other metric is wanted; 0: all are */
+};
+
 /* ---- result_runs.c ---- */
 
 /* Reads the runs, with their own parameters and their states. */
@@ -61,10 +71,8 @@ struct result_set result_set_read(struct store_reader *reader,
                                   const struct result_request *request);
 /* The names of its metrics, the most likely objective first. New reference. */
 json_t *result_set_metrics(const struct result_set *set) MUST_USE;
-/* What the run is judged by. Its metric is borrowed, and may be NULL. */
-struct objective result_objective(const struct result_set *set,
-                                  const struct result_run *run,
-                                  int64_t *key_out);
+struct run_reading result_reading(const struct result_set *set,
+                                  const struct result_run *run);
 /* What configurations are selected by, for captions. */
 const char *result_set_criterion(const struct result_set *set);
 void result_set_fini(struct result_set *set);
@@ -91,7 +99,7 @@ bool run_metric_read(struct db *db,
 /* `is_at_step` is false for the last value of a curve that lacks the selected step. */
 typedef void run_metric_fn(void *ctx, const char *name, double value, bool is_at_step);
 /* Visits each metric, read where the objective is. */
-void run_metrics_each(const struct result_set *set,
+void run_metrics_each(const struct run_reading *reading,
                       const struct result_run *run,
                       run_metric_fn *visit,
                       void *ctx);

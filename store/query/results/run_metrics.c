@@ -64,18 +64,32 @@ struct position {
 };
 typedef VEC(struct position) position_list;
 
+/* Spares reading the whole curve. */
+static bool is_at_likely_step(const struct run_reading *reading,
+                              const struct result_run *run)
+{
+    struct stmt *row = stmt_of(reading->db, SQL_IS_ONLY_POINT_AT_STEP, run->key);
+    bind_i64(row, reading->key);
+    bind_i64(row, reading->likely_step);
+    bind_f64(row, run->value);
+    return stmt_i64(row, 0) != 0;
+}
+
 /* None if the last values count. A single report selects no step. */
-static position_list selected_positions(const struct result_set *set,
+static position_list selected_positions(const struct run_reading *reading,
                                         const struct result_run *run)
 {
     position_list positions = { 0 };
-    int64_t key = 0;
-    enum objective_read read = result_objective(set, run, &key).read;
+    enum objective_read read = reading->read;
+    size_t window = objective_read_window(read);
     if (read == READ_LAST) {
         return positions;
     }
-    AUTO_VEC run_curve curve = run_curve_read(&set->reader->db, run, key);
-    size_t window = objective_read_window(read);
+    if (window == 0 && reading->likely_step > 0 && is_at_likely_step(reading, run)) {
+        vec_push(&positions, (struct position){ .step = reading->likely_step });
+        return positions;
+    }
+    AUTO_VEC run_curve curve = run_curve_read(reading->db, run, reading->key);
     double extreme = reduce(&curve, read);
     for (size_t i = 0; i < curve.len && curve.len > 1; i++) {
         if (window > 0 ? i + window >= curve.len
@@ -139,7 +153,7 @@ static bool read_mean_at(struct db *db,
     return mean_at(&curve, positions, value_out);
 }
 
-void run_metrics_each(const struct result_set *set,
+void run_metrics_each(const struct run_reading *reading,
                       const struct result_run *run,
                       run_metric_fn *visit,
                       void *ctx)
@@ -150,25 +164,33 @@ void run_metrics_each(const struct result_set *set,
         COL_COUNT = 6,
         COL_KEY = 8
     };
-    struct db *db = &set->reader->db;
-    AUTO_VEC position_list positions = selected_positions(set, run);
-    int64_t key = 0;
-    const char *metric = result_objective(set, run, &key).metric;
-    if (!isnan(run->value) && metric != NULL) {
-        visit(ctx, metric, run->value, true);
+    struct db *db = reading->db;
+    int64_t only = reading->only_key;
+    if (!isnan(run->value) && reading->metric != NULL
+        && (only == 0 || only == reading->key)) {
+        visit(ctx, reading->metric, run->value, true);
     }
+    if (only != 0 && only == reading->key) {
+        return;
+    }
+    AUTO_VEC position_list positions = selected_positions(reading, run);
     struct stmt *row = stmt_of(db, SQL_LATEST_OF, run->key);
     while (stmt_next(row)) {
         double value = col_f64(row, COL_VALUE);
-        bool has_steps = positions.len > 0 && col_i64(row, COL_COUNT) > 1;
+        /* The steps of system metrics are seconds. */
+        bool has_steps =
+            positions.len > 0 && col_i64(row, COL_COUNT) > 1
+            && !str_starts(str_from(col_text(row, COL_NAME)), STR_LIT("system/"));
         bool is_at_step = true;
-        if (col_i64(row, COL_KEY) == key) {
+        if (col_i64(row, COL_KEY) == reading->key
+            || (only != 0 && col_i64(row, COL_KEY) != only)) {
             continue;
         }
         if (has_steps || !has_own_latest(run)) {
-            is_at_step =
-                read_mean_at(db, run, col_i64(row, COL_KEY), &positions, &value)
-                || !has_steps;
+            const position_list none = { 0 };
+            is_at_step = read_mean_at(db, run, col_i64(row, COL_KEY),
+                                      has_steps ? &positions : &none, &value)
+                         || !has_steps;
         }
         visit(ctx, col_text(row, COL_NAME), value, is_at_step);
     }

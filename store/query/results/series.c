@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/minmax.h"
+#include "store/query/curve_buckets.h"
 #include "store/query/internal.h"
 #include "store/query/results/statistics.h"
 #include "store/query/results/table.h"
@@ -20,6 +21,7 @@ struct reading {
     size_t compared;    /* leading keys that tell the lines apart */
     bool has_panels;    /* for those keys that are no methods */
     size_t points_max;
+    double smoothing;
     json_t *series;
     json_t *colors; /* indexes by the labels of lines */
     bool is_cut, is_interpolated, has_repeated_steps, has_diverged;
@@ -147,16 +149,6 @@ statistics_at(struct reading *r, const curve_list *curves, int64_t step)
     return stats;
 }
 
-static json_t *mean_at_step(struct reading *r, const curve_list *curves, int64_t step)
-{
-    struct statistics stats = statistics_at(r, curves, step);
-    bool has_all = stats.count == curves->len;
-    return json_pack("{sIsososI}", "x", (json_int_t)step, "mean",
-                     has_all ? json_f64(statistics_mean(&stats)) : json_null(), "std",
-                     has_all ? statistics_deviation(&stats) : json_null(), "runs",
-                     (json_int_t)curves->len);
-}
-
 /* Only where all runs have values: the mean of the remaining ones would jump. */
 static void average_curves(struct reading *r, const curve_list *curves, json_t *points)
 {
@@ -177,16 +169,36 @@ static void average_curves(struct reading *r, const curve_list *curves, json_t *
     const struct run_point *first = point_from(longest, from);
     size_t steps = (size_t)(point_from(longest, to) - first) + 1;
     AUTO_FREE double *means = mem_alloc_array(steps, sizeof *means);
-    AUTO_FREE bool *keep = mem_alloc_array(steps, sizeof *keep);
+    AUTO_FREE double *deviations = mem_alloc_array(steps, sizeof *deviations);
+    AUTO_FREE int64_t *x = mem_alloc_array(steps, sizeof *x);
     for (size_t i = 0; i < steps; i++) {
-        struct statistics stats = statistics_at(r, curves, min_i64(first[i].step, to));
-        means[i] = stats.count == curves->len ? statistics_mean(&stats) : (double)NAN;
+        x[i] = min_i64(first[i].step, to);
+        struct statistics stats = statistics_at(r, curves, x[i]);
+        bool has_all = stats.count == curves->len;
+        means[i] = has_all ? statistics_mean(&stats) : (double)NAN;
+        deviations[i] = has_all ? statistics_std(&stats) : (double)NAN;
     }
-    downsample(means, steps, r->points_max, keep);
-    for (size_t i = 0; i < steps; i++) {
-        if (keep[i]) {
-            json_push(points, mean_at_step(r, curves, min_i64(first[i].step, to)));
-        }
+    AUTO_VEC curve_buckets levels = curve_thin(means, steps, r->points_max);
+    AUTO_VEC curve_buckets spreads = curve_thin(deviations, steps, r->points_max);
+    for (size_t i = 0; i < levels.len; i++) {
+        json_push(points,
+                  json_pack("{sIsososI}", "x",
+                            (json_int_t)curve_bucket_position(&levels.ptr[i], x),
+                            "mean", finite_or_null(levels.ptr[i].mean), "std",
+                            finite_or_null(spreads.ptr[i].mean), "runs",
+                            (json_int_t)curves->len));
+    }
+}
+
+static void smooth(run_curve *curve, double weight)
+{
+    AUTO_FREE double *values = mem_alloc_array(curve->len + 1, sizeof *values);
+    for (size_t i = 0; i < curve->len; i++) {
+        values[i] = curve->ptr[i].value;
+    }
+    curve_smooth(values, curve->len, weight);
+    for (size_t i = 0; i < curve->len; i++) {
+        curve->ptr[i].value = values[i];
     }
 }
 
@@ -199,6 +211,7 @@ static void read_mean_curve(struct reading *r, const struct table_cell *cell)
     for (size_t i = 0; i < cell->runs.len; i++) {
         run_curve curve = run_curve_read(db, cell->runs.ptr[i], key);
         keep_ascending(r, &curve);
+        smooth(&curve, r->smoothing);
         if (curve.len > 0
             && (cell->runs.len == 1 || isfinite(curve.ptr[curve.len - 1].value))) {
             vec_push(&curves, curve);
@@ -343,6 +356,7 @@ json_t *result_series_read(struct store_reader *reader,
 {
     AUTO_JSON json_t *refs = json_pack("[s]", subject_read_args(args).text);
     AUTO_JSON json_t *colors = json_object();
+    double smoothing = arg_smoothing(args);
     AUTO_RESULT_TABLE struct result_table table;
     result_table_read(reader, args, refs, parameter, &table);
     const char *metric =
@@ -371,6 +385,7 @@ json_t *result_series_read(struct store_reader *reader,
                          .has_panels = needs_panels(&table, compared),
                          .points_max =
                              points > 1 ? min_u64((size_t)points, share) : SIZE_MAX,
+                         .smoothing = smoothing,
                          .series = put_array(out, "series"),
                          .colors = colors };
     if (parameter != NULL) {

@@ -22,12 +22,14 @@ double statistics_mean(const struct statistics *stats)
     return stats->finite < stats->count ? stats->min + stats->max : stats->mean;
 }
 
+double statistics_std(const struct statistics *stats)
+{
+    return stats->count < 2 || stats->finite < stats->count
+               ? (double)NAN
+               : sqrt(stats->squares / (double)(stats->count - 1));
+}
+
 json_t *statistics_deviation(const struct statistics *stats)
 {
-    if (stats->count < 2) {
-        return json_null();
-    }
-    return json_f64(stats->finite < stats->count
-                        ? (double)NAN
-                        : sqrt(stats->squares / (double)(stats->count - 1)));
+    return stats->count < 2 ? json_null() : json_f64(statistics_std(stats));
 }

@@ -14,7 +14,9 @@ struct statistics {
 /* `value` is not NaN. */
 void statistics_add(struct statistics *stats, double value);
 double statistics_mean(const struct statistics *stats);
-/* Of the sample; null for a single value. New reference. */
+/* Of the sample; NaN for a single value. */
+double statistics_std(const struct statistics *stats);
+/* The same, but null for a single value. New reference. */
 json_t *statistics_deviation(const struct statistics *stats) MUST_USE;
 
 #endif

@@ -675,7 +675,7 @@ static void check_set(struct home *home,
     search_set_filter(&home->reader->db, search, &set);
     assert_int_equal(set.runs.len, len);
     size_t offset = (size_t)below(home, (int)len + 1);
-    search_set_page(&home->reader->db, search, &set, offset, &page);
+    search_set_page(&home->reader->db, search, &set, offset, NULL, &page);
     assert_ok(db_end(&home->reader->db, &err), &err);
     assert_int_equal(page.runs.len,
                      len - offset < search->max ? len - offset : search->max);

@@ -15,6 +15,8 @@ export interface ComparedRun extends RunDetails {
   parent: { id: string; name: string } | undefined;
   /** It is a sweep, or has children. */
   isParent: boolean;
+  /** By part, then by name; see docs/reference/http.md. */
+  setup: Partial<Record<string, Record<string, string>>>;
   experiment_id?: string;
   lifecycle_stage?: string;
 }
@@ -30,8 +32,11 @@ type Shown = Omit<RunDetails, "run_id"> & { run_id?: string; id?: string; childr
 async function loadRun(path: string, reference: string, signal: AbortSignal): Promise<ComparedRun> {
   const shown = await get<Shown>(path, {}, signal);
   const run = { ...shown, run_id: shown.run_id ?? shown.id ?? reference };
-  return { ...run, reference, label: nameOf(run), parent: undefined,
-    isParent: shown.run_id === undefined || shown.children !== undefined };
+  const setup = await get<ComparedRun["setup"]>(`runs/${run.run_id}/setup`, {}, signal)
+    .catch(() => ({}));
+  return { ...run, reference, setup, label: nameOf(run), parent: undefined,
+    isParent: shown.run_id === undefined ||
+      (shown.children !== undefined && shown.repeated !== true) };
 }
 
 const parentOf = (run: RunDetails): string | undefined => run.parent_id ?? run.sweep_id;

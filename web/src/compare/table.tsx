@@ -5,6 +5,7 @@ import { linkTo } from "../address";
 import { own } from "../experiments/keys";
 import { contains } from "../experiments/search";
 import { apart, exact, span, time } from "../format";
+import { readingOf } from "../run/metrics";
 import { Scroll } from "../scroll";
 import { seriesColor, StateBadge, stateOf, Swatch, useListing, Value } from "../ui";
 import type { ComparedRun } from "./runs";
@@ -12,6 +13,9 @@ import type { ComparedRun } from "./runs";
 const ROWS = 100;
 /** The head of the table shows these already. */
 const SHOWN_TAGS = new Set(["mlflow.runName", "mlflow.parentRunId", "winnow.state"]);
+
+const SETUP_PARTS = [["arguments", "Arguments"], ["config", "Config file"], ["code", "Code"],
+  ["libraries", "Libraries"]] as const;
 
 interface Row {
   name: string;
@@ -95,6 +99,8 @@ function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
         parent && <a href={linkTo(["sweeps", parent.id])}>{parent.name}</a>)}
       {row("State", (run) => <StateBadge
         state={run.lifecycle_stage === "deleted" ? "deleted" : stateOf(run)} />)}
+      {runs.every((run) => readingOf(run) === "") ? null
+        : row("Metrics are", (run) => readingOf(run) || "last values")}
       {row("Started", (run) => time(run.start_time))}
       {row("Duration", ({ start_time: start, end_time: end }) =>
         (start === undefined || end === undefined ? "" : span(end - start)))}
@@ -133,6 +139,11 @@ export function ComparisonTable(props: TableProps): JSX.Element {
       <Overview runs={runs} />
       <Section {...props} title="Metrics" columns={metrics} />
       <Section {...props} title="Parameters" columns={runs.map(({ params }) => params)} />
+      {runs.some(({ setup }) => setup.arguments === undefined) ? null
+        : SETUP_PARTS.map(([part, title]) => (
+          <Section {...props} key={part} title={title} format={(values) => values.map(exact)}
+            columns={runs.map(({ setup }) => setup[part])} />
+        ))}
       <Section {...props} title="Tags" columns={tags} format={(values) => values.map(exact)} />
     </Table>
   );

@@ -109,7 +109,8 @@ const PARENT_COLUMNS: Column[] = [
   { id: "best", label: "Best child", optional: true,
     content: ofRun(({ best }) => (best === undefined ? undefined : bestContent(best))) },
   { id: "analysis", label: "Analysis", optional: true,
-    content: ofRun((run) => (run.children === 0 || run.lifecycle_stage === "deleted" ? undefined
+    content: ofRun((run) => (run.children === 0 || run.repeated === true ||
+      run.lifecycle_stage === "deleted" ? undefined
       : { text: "Analyze", detail: `Analyze the children of ${nameOf(run)}`,
         href: linkTo(["sweeps", run.run_id]) })) },
 ];

@@ -63,7 +63,8 @@ function fieldsOf(query: Query, owner: Row | undefined): Record<string, string> 
   const nested = isFilteredTree(query) ? "1" : "";
   const place = owner?.run === undefined
     ? { filter, nested, parent, group_by: groupBy, flat: flat && groupBy === "" ? "1" : "" }
-    : { parent: owner.id, ...(leadsToMatches(owner) ? { filter, nested } : {}) };
+    : { parent: owner.id, first_run: owner.run.repeated === true ? "1" : "",
+        ...(leadsToMatches(owner) ? { filter, nested } : {}) };
   const fields = Object.entries({ ...scope, ...place, order_by: sorted ? sort : "" })
     .filter(([, value]) => value !== "");
   const value = owner?.group?.value ?? null;
@@ -82,7 +83,8 @@ export async function fetchRows(query: Query, owner: Row | undefined, range: Ran
   }
   const { total, matches, rows } = await get<RunPage>("tree", fields, signal);
   return { total, matches,
-    rows: rows.map((run) => ({ id: run.run_id, children: run.children, run })) };
+    rows: rows.map((run) => ({ id: run.run_id, run,
+      children: run.children + Number(run.repeated === true && run.children > 0) })) };
 }
 
 /** The most rows that the server returns in one response. */

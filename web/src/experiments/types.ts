@@ -40,6 +40,8 @@ export interface Run {
   metrics: Record<string, Metric>;
   tags: Record<string, string>;
   children: number;
+  /** It is a trial whose children are its further runs. */
+  repeated?: boolean;
   best?: BestChild;
   /** Only in a filtered tree. */
   matches?: boolean;

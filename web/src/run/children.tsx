@@ -19,6 +19,7 @@ const COLUMNS_MAX = 6;
 export interface Child {
   run_id: string;
   name?: string;
+  kind?: string;
   status?: string;
   interrupted?: boolean;
   lifecycle_stage?: string;
@@ -36,13 +37,13 @@ interface Family {
 }
 
 export function useChildren(run: string, live: boolean): Family | undefined {
-  const { data, error } = useAnswer<Child[]>("runs", { parent: run, limit: CHILDREN_MAX },
-    live ? 5000 : 0);
+  const { data, error } = useAnswer<Child[]>("runs",
+    { parent: run, limit: CHILDREN_MAX, first_run: 1 }, live ? 5000 : 0);
   const { data: summary } = useAnswer<Summary>(
     (data?.length ?? 0) < 2 ? undefined : `sweeps/${run}/summary`, {}, live ? 5000 : 0);
   return useMemo(() => (data === undefined && error === undefined ? undefined : {
     runs: (data ?? []).filter((child) => child.lifecycle_stage !== "deleted"),
-    partial: data?.length === CHILDREN_MAX,
+    partial: (data?.length ?? 0) >= CHILDREN_MAX,
     parent: summary?.id === run ? summary : {},
   }), [data, error, summary, run]);
 }

@@ -6,35 +6,27 @@ import type { JSX } from "preact";
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import type { Answer } from "../answer";
-import { getTracking } from "../api";
+import { get } from "../api";
 import { apart, count, exact, tick } from "../format";
 import { colors } from "../plots/colors";
 import { savePicture } from "../plots/picture";
 import { Save } from "../save";
 import { Card, seriesColor, Swatch, useDarkMode, useListing } from "../ui";
 import { SYSTEM } from "./metrics";
+import { smoothed } from "./points";
+import type { RunCurve } from "./points";
 
 const POINTS_MAX = 1000;
 /** Each plot takes a request, and a run can have 10,000 metrics. */
 const PLOTS = 12;
 const HEIGHT = 190;
+const SMOOTHING = 0.9;
+/** Of each run in a table. */
+const COLUMNS = 3;
 
 /** Between two marks of an axis of steps. */
 const WHOLE = Array.from({ length: 45 }, (_, i) => (i % 3) ** 2 + 1)
   .map((digit, i) => digit * 10 ** Math.floor(i / 3));
-
-interface Point {
-  run_id: string;
-  step: number;
-  /** A string if it is not finite. */
-  value: number | string;
-  timestamp: number;
-}
-
-interface Curve {
-  run: string;
-  points: Point[];
-}
 
 export interface CurvesOf {
   run_id: string;
@@ -48,26 +40,18 @@ interface Look {
 }
 
 function useCurves(runs: CurvesOf[], metric: string, range: [number, number] | undefined,
-                   every: number): Answer<Curve[]> {
-  const [curves, setCurves] = useState<Answer<Curve[]>>({});
+                   every: number): Answer<RunCurve[]> {
+  const [curves, setCurves] = useState<Answer<RunCurve[]>>({});
   const ids = runs.map((run) => run.run_id).join(",");
   useEffect(() => {
     const end = new AbortController();
     let timer = 0;
     const look = async (): Promise<void> => {
-      const fields: [string, string][] = [["metric_key", metric],
-        ["extremes", String(POINTS_MAX)],
-        ["max_results", String(POINTS_MAX)], ...ids.split(",").map((id): [string, string] =>
-          ["run_ids", id])];
-      if (range !== undefined) {
-        fields.push(["start_step", String(Math.floor(range[0]))],
-          ["end_step", String(Math.ceil(range[1]))]);
-      }
-      const answer = await getTracking<{ metrics?: Point[] }>(
-        "metrics/get-history-bulk-interval", fields, end.signal);
-      const points = answer.metrics ?? [];
-      setCurves({ data: ids.split(",").map((run) => ({
-        run, points: points.filter((point) => point.run_id === run) })) });
+      const steps = range === undefined ? {}
+        : { from_step: Math.floor(range[0]), to_step: Math.ceil(range[1]) };
+      const answer = await get<{ curves: RunCurve[] }>("curves",
+        { runs: ids, key: metric, points: POINTS_MAX, ...steps }, end.signal);
+      setCurves({ data: answer.curves });
     };
     const poll = async (): Promise<void> => {
       await look().catch((error: unknown) => {
@@ -120,32 +104,20 @@ function pictureOf(metric: string, runs: CurvesOf[], data: uPlot.AlignedData,
     yAxis: { type: look.log ? "log" : "value", scale: true, name: metric, ...style },
     series: runs.map((run, i) => ({ type: "line", name: run.label, symbol: "none",
       connectNulls: true, lineStyle: { width: 1.5 },
-      data: Array.from(data[0], (at, row) => [at, data[i + 1]?.[row] ?? null]) })),
+      data: Array.from(data[0], (at, row) => [at, data[COLUMNS * i + 1]?.[row] ?? null]) })),
   };
 }
 
-function smoothed(values: (number | null)[]): (number | null)[] {
-  let mean: number | null = null;
-  return values.map((value) => {
-    if (value !== null) {
-      mean = mean === null ? value : 0.8 * mean + 0.2 * value;
-    }
-    return value === null ? null : mean;
-  });
+function drawable(values: (number | null)[], look: Look): (number | null)[] {
+  return look.log ? values.map((value) => ((value ?? 0) > 0 ? value : null)) : values;
 }
 
-function isDrawable(value: number | string, look: Look): value is number {
-  return typeof value === "number" && (!look.log || value > 0);
-}
-
-/** Rows of uPlot: the places on the axis, then a column for each run. */
-function tableOf(curves: Curve[], look: Look): uPlot.AlignedData {
-  const tables = curves.map(({ points }): uPlot.AlignedData => {
-    const start = points[0]?.timestamp ?? 0;
-    const at = points.map((point) => (look.byTime ? (point.timestamp - start) / 1000 : point.step));
-    const values = points.map((point) => (isDrawable(point.value, look) ? point.value : null));
-    return [at, look.smooth ? smoothed(values) : values];
-  });
+/** Rows of uPlot: the places on the axis, then each run's values, minima and maxima. */
+function tableOf(curves: RunCurve[], look: Look): uPlot.AlignedData {
+  const tables = curves.map((curve): uPlot.AlignedData => [
+    look.byTime ? curve.time.map((ms) => ms / 1000) : curve.step,
+    ...[look.smooth ? smoothed(curve, SMOOTHING) : curve.value, curve.min ?? curve.value,
+      curve.max ?? curve.value].map((values) => drawable(values, look))]);
   return tables.length === 0 ? [[], []] : uPlot.join(tables);
 }
 
@@ -159,6 +131,8 @@ function styleOf(runs: number, look: Look): Omit<uPlot.Options, "width" | "heigh
     apart(ticks.map((value) => value ?? undefined));
   const width = (_: uPlot, texts: string[] | null): number =>
     12 + 7 * Math.max(3, ...(texts ?? []).map((text) => text.length));
+  const bound = (i: number): uPlot.Series =>
+    ({ width: 1, spanGaps: true, stroke: seriesColor(i) + "40", points: { show: false } });
   return {
     legend: { show: false }, padding: [8, 22, 0, 0],
     cursor: { sync: { key: "metrics" }, drag: { x: true, y: false }, y: false },
@@ -167,9 +141,9 @@ function styleOf(runs: number, look: Look): Omit<uPlot.Options, "width" | "heigh
     scales: { x: { time: false }, y: { distr: look.log ? 3 : 1 } },
     axes: [{ ...axis, ...(look.byTime ? {} : { incrs: WHOLE }), size: 24, space: 64,
       values: (_, ticks) => ticks.map(tick) }, { ...axis, size: width, values: labels }],
-    series: [{}, ...Array.from({ length: runs }, (_, i): uPlot.Series => ({
-      width: 1.75, spanGaps: true, stroke: seriesColor(i),
-      points: { size: 4, fill: seriesColor(i), space: 14 } }))],
+    series: [{}, ...Array.from({ length: runs }, (_, i): uPlot.Series[] => [
+      { width: 1.75, spanGaps: true, stroke: seriesColor(i),
+        points: { size: 4, fill: seriesColor(i), space: 14 } }, bound(i), bound(i)]).flat()],
   };
 }
 
@@ -193,7 +167,7 @@ function Plot({ data, label, look, range, onZoom, onCursor }: PlotProps): JSX.El
       return;
     }
     plot.current = new uPlot({
-      ...styleOf(data.length - 1, look), width: element.clientWidth, height: HEIGHT,
+      ...styleOf((data.length - 1) / COLUMNS, look), width: element.clientWidth, height: HEIGHT,
       hooks: {
         setSelect: [(self) => {
           const { left, width } = self.select;
@@ -255,11 +229,11 @@ function Curve({ runs, metric, look, every }: OneProps): JSX.Element {
   const { data: curves, error } = useCurves(runs, metric, look.byTime ? undefined : range,
     seen ? every : 0);
   const data = useMemo(() => tableOf(curves ?? [], look), [curves, look]);
-  const hidden = useMemo(() => (curves ?? []).flatMap(({ points }) => points)
-    .filter(({ value }) => !isDrawable(value, look)).length, [curves, look]);
+  const hidden = (curves ?? []).reduce((sum, curve) => sum + (curve.not_finite ?? 0) +
+    (look.log ? curve.value.filter((value) => (value ?? 1) <= 0).length : 0), 0);
   const x = row === undefined ? undefined : data[0][row];
   const values = runs.map((_, i) => (row === undefined || x === undefined
-    ? curves?.[i]?.points.at(-1)?.value : data[i + 1]?.[row] ?? undefined));
+    ? curves?.[i]?.value.at(-1) : data[COLUMNS * i + 1]?.[row]) ?? undefined);
   return (
     <figure class="curve" ref={place}>
       <figcaption><h3>{metric}</h3>

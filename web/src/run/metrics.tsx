@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// A run's metrics: the last value of each, and its extremes if it has a history.
+// A run's metrics: the result and last value of each, and its extremes if it has a history.
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { useAnswer } from "../answer";
-import { apart } from "../format";
+import { own } from "../experiments/keys";
+import { apart, spread } from "../format";
 import { Scroll } from "../scroll";
 import type { RunDetails } from "../types";
 import { Card, useListing, Value } from "../ui";
@@ -33,31 +34,51 @@ export function useMetrics(run: RunDetails, live: boolean): Metric[] | undefined
   }, [data, error, run]);
 }
 
-function Row({ metric, extremes }: { metric: Metric; extremes: boolean }): JSX.Element {
+/** Whether its results can differ from its last values. */
+const hasResults = (run: RunDetails): boolean => run.read !== undefined || run.repeated === true;
+
+/** How a run's metrics are read; "" for last values. */
+export function readingOf({ read, repeated }: RunDetails): string {
+  const steps = read === undefined ? [] : read.startsWith("mean")
+    ? [`mean of the last ${read.slice("mean".length)} steps`]
+    : [`at the step of the ${read === "min" ? "lowest" : "highest"} objective`];
+  return [...steps, ...repeated === true ? ["averaged over its runs"] : []].join(", ");
+}
+
+function Row({ run, metric, extremes }: { run: RunDetails; metric: Metric; extremes: boolean }):
+JSX.Element {
   const { key, value, min, max, count = 1 } = metric;
-  const values = !extremes ? [value] : count > 1 ? [value, min, max, count]
+  const history = !extremes ? [value] : count > 1 ? [value, min, max, count]
     : [value, undefined, undefined, count];
+  const values = hasResults(run) ? [own(run.metrics, key), ...history] : history;
   const texts = apart(values);
+  const deviation = own(run.spreads, key);
   return (
     <tr><th scope="row" class="words">{key}</th>
       {values.map((one, i) => (
         <td key={i} class={i === 0 ? "number" : "number quiet"}>
-          <Value value={one} text={texts[i]} /></td>
+          <Value value={one}
+            text={i === 0 && deviation !== undefined ? spread(one, deviation) : texts[i]} /></td>
       ))}
     </tr>
   );
 }
 
-export function Metrics({ metrics }: { metrics: Metric[] }): JSX.Element | null {
+export function Metrics({ run, metrics }: { run: RunDetails; metrics: Metric[] }):
+JSX.Element | null {
   const { shown, search, footer } = useListing(metrics, ({ key }) => key, "metrics", ROWS);
   const extremes = metrics.some(({ count = 1 }) => count > 1);
+  const last = run.repeated === true ? "Last of run 1" : "Last";
+  const history = extremes ? [last, "Min", "Max", "Points"] : [hasResults(run) ? last : "Value"];
   return metrics.length === 0 ? null : (
-    <Card flush title="Metrics" note={metrics.length.toLocaleString("en-US")} actions={search}>
+    <Card flush title="Metrics" actions={search}
+      note={hasResults(run) ? readingOf(run) : metrics.length.toLocaleString("en-US")}>
       <Scroll low label="metrics"><table class="rows">
         <thead><tr><th>Metric</th>
-          {(extremes ? ["Last", "Min", "Max", "Points"] : ["Value"])
+          {(hasResults(run) ? ["Result", ...history] : history)
             .map((name) => <th key={name} class="number">{name}</th>)}</tr></thead>
-        <tbody>{shown.map((metric) => <Row key={metric.key} {...{ metric, extremes }} />)}</tbody>
+        <tbody>{shown.map((metric) =>
+          <Row key={metric.key} {...{ run, metric, extremes }} />)}</tbody>
       </table></Scroll>
       {footer}
     </Card>

@@ -35,7 +35,7 @@ Promise<Children> {
   const metrics = new Set([subject.metric, ...keys.metrics.map(({ name }) => name)]);
   metrics.delete("");
   const columns = [...new Set([...[...metrics].map((name) => "metrics." + name), ...chosen])];
-  return get<Children>("tree", { ...scope, order_by: "start_time, run_name",
+  return get<Children>("tree", { ...scope, first_run: 1, order_by: "start_time, run_name",
     limit: CHILDREN_MAX, columns: JSON.stringify(columns) });
 }
 

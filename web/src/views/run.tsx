@@ -90,15 +90,19 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const fixed = !allowed("edit") || tracked?.info.lifecycle_stage === "deleted";
   return (
     <>
-      <Header {...{ run, tracked, state, position, trial, hasChildren, allowed, onChange }} />
+      <Header {...{ run, tracked, state, position, trial, allowed, onChange }}
+        hasChildren={hasChildren && family.runs.some(({ kind }) => kind !== "repeat" &&
+          kind !== "trial")} />
       <Why {...{ run, explanation, history }} />
       {steps !== undefined ? <WorkflowGraph steps={steps} />
         : bare ? <NothingLogged live={live} /> : null}
-      <div class="grid"><Params run={run} sweep={sweep} /><Metrics metrics={metrics ?? []} /></div>
+      <div class="grid"><Params run={run} sweep={sweep} />
+        <Metrics run={run} metrics={metrics ?? []} /></div>
       {isFold ? <Configuration parent={parent} /> : null}
       <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
         metrics={(metrics ?? []).filter(({ count }) => count !== 1).map(({ key }) => key)} />
-      {hasChildren ? <Children {...family} /> : null}
+      {!hasChildren ? null
+        : <Children {...family} title={run.repeated === true ? "Runs" : "Child runs"} />}
       <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />
       {files === undefined ? null
         : <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>}

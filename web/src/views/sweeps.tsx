@@ -46,7 +46,7 @@ function sweepEntry(sweep: ListedSweep): Entry {
   const { id, name, trials, best } = sweep;
   return { id, name,
     origin: sweep.internal === true ? "internal" : sweep.cells === undefined ? "" : "matrix",
-    state: stateOf(sweep),
+    state: sweep.deleted === true ? "deleted" : stateOf(sweep),
     experiment: sweep.experiment_id ?? "0", start: sweep.start_time, failed: trials.failed,
     children: Object.values(trials).reduce((sum, number) => sum + number, 0),
     best: best === undefined ? undefined

@@ -20,7 +20,7 @@ const LOG_FIELD = "curve.log";
 const CURVES_MAX = 1000;
 /** The server's limit. */
 const SELECTED_MAX = 500;
-/** Many curves get fewer points each, which keeps their extremes. */
+/** Many curves get fewer points each. */
 const ALL_POINTS = 50_000;
 const POINTS_MAX = 2000;
 const REFRESH_MS = 3000;

@@ -1,0 +1,223 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* run_results.c – reads single runs as a table of results does, and combines repeats.
+ */
+#include "store/query/results/run_results.h"
+
+#include <math.h>
+
+#include "store/query/results/results.h"
+
+/* Columns of SQL_RESULT_SOURCE. */
+enum {
+    COL_TEXT,
+    COL_METRIC,
+    COL_MAXIMIZE,
+    COL_REPEAT,
+    COL_HAS_REPEATS,
+    COL_OWN_VALUE,
+    COL_VALUE,
+    COL_STEP,
+    COL_FAILED
+};
+
+struct result_source {
+    struct result_run run;
+    struct run_reading reading;
+    char *metric;
+    double value; /* of the trial, as the engine has combined it */
+    bool uses_median;
+};
+
+static void source_fini(struct result_source *source)
+{
+    mem_free(source->metric);
+}
+
+/* False if its last values are its results. */
+static bool
+read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out)
+{
+    struct stmt *row = stmt_of(db, SQL_RESULT_SOURCE, run);
+    if (!stmt_next(row)) {
+        return false;
+    }
+    struct sweep_facts facts = db_sweep_facts(db, col_text(row, COL_TEXT));
+    const struct objective objective = { .goal = col_i64(row, COL_MAXIMIZE) != 0
+                                                     ? GOAL_MAX
+                                                     : GOAL_MIN,
+                                         .read = facts.read };
+    out->run = (struct result_run){ .key = run,
+                                    .repeat = col_u32(row, COL_REPEAT),
+                                    .has_children = col_i64(row, COL_HAS_REPEATS) != 0,
+                                    .has_failed = col_i64(row, COL_FAILED) != 0,
+                                    .value = col_f64(row, COL_OWN_VALUE) };
+    out->reading = (struct run_reading){ db, .read = objective_reads(&objective),
+                                         .likely_step = col_i64(row, COL_STEP) };
+    out->value = col_f64(row, COL_VALUE);
+    out->uses_median = facts.uses_median;
+    bool differs = even_so || out->run.has_children || out->reading.read != READ_LAST;
+    if (differs && facts.has_objective) {
+        out->reading.metric = out->metric = mem_strdup(col_text(row, COL_METRIC));
+    }
+    stmt_end(row);
+    if (out->metric != NULL) {
+        out->reading.key = search_name(db, out->metric);
+    }
+    return differs;
+}
+
+/* The values of one metric in the runs that are combined. */
+typedef VEC(double) sample;
+
+static void add_value(void *ctx, const char *name, double value, bool is_at_step)
+{
+    UNUSED(is_at_step);
+    sample *values = map_str_get(ctx, str_from(name));
+    if (values == NULL) {
+        values = mem_alloc(sizeof *values);
+        map_str_set(ctx, str_from(name), values);
+    }
+    if (!isnan(value)) {
+        vec_push(values, value);
+    }
+}
+
+static void add_run(struct result_source *source, int64_t key, struct map_str *samples)
+{
+    const struct run_reading *reading = &source->reading;
+    if (isnan(source->run.value) && reading->metric != NULL) {
+        (void)run_metric_read(reading->db, &source->run, reading->key, reading->read,
+                              &source->run.value);
+    }
+    source->reading.only_key = key;
+    run_metrics_each(reading, &source->run, add_value, samples);
+}
+
+/* Returns whether any has finished. */
+static bool
+add_finished_runs(struct db *db, uint64_t trial, int64_t key, struct map_str *samples)
+{
+    bool found = false;
+    struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial);
+    for (; stmt_next(row); found = true) {
+        CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+        if (read_source(db, col_u64(row, 0), true, &source)) {
+            add_run(&source, key, samples);
+        }
+    }
+    return found;
+}
+
+static struct run_summary summarize(const sample *values, bool median)
+{
+    const struct repeat_rules rules = { .median = median };
+    return runs_summarize(&rules, values->ptr, values->len);
+}
+
+struct run_results
+run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
+{
+    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+    CLEANUP(map_str_fini) struct map_str samples = { 0 };
+    if (!read_source(db, run, false, &source)) {
+        return (struct run_results){ .read = READ_LAST };
+    }
+    struct run_results results = { .read = source.reading.read,
+                                   .is_repeated = source.run.has_children,
+                                   .has_failed = source.run.has_failed };
+    bool is_combined = results.is_repeated && view == REPEATS_COMBINED
+                       && add_finished_runs(db, run, key, &samples);
+    if (!is_combined) {
+        add_run(&source, key, &samples);
+    }
+    const char *name = NULL;
+    void *values = NULL;
+    for (size_t at = 0; map_str_next(&samples, &at, &name, &values);) {
+        struct metric_result result = { mem_strdup(name),
+                                        summarize(values, source.uses_median) };
+        if (is_combined && !isnan(source.value)
+            && strcmp(name, text_or(source.metric, "")) == 0) {
+            result.runs.value = source.value;
+        }
+        vec_push(&results.metrics, result);
+        vec_fini((sample *)values);
+        mem_free(values);
+    }
+    return results;
+}
+
+void run_results_fini(struct run_results *results)
+{
+    vec_free_members(&results->metrics, name);
+}
+
+/* ---- JSON ---- */
+
+static void replace_metrics(const struct run_results *results, json_t *metrics)
+{
+    for (size_t i = 0; i < results->metrics.len; i++) {
+        const struct metric_result *result = &results->metrics.ptr[i];
+        if (json_object_get(metrics, result->name) != NULL) {
+            json_put_f64(metrics, result->name, result->runs.value);
+        }
+    }
+}
+
+void put_metrics(struct store_reader *reader, json_t *object, uint64_t run)
+{
+    enum {
+        COL_NAME,
+        COL_LAST = 2,
+        COL_KEY = 8
+    };
+    json_t *metrics = json_object();
+    json_put(object, "metrics", metrics);
+    struct map_u64 CLEANUP(map_u64_fini) repeated = repeated_params(&reader->db, run);
+    json_t *names = NULL;
+    struct stmt *row = stmt_of(&reader->db, SQL_LATEST_OF, run);
+    while (stmt_next(row)) {
+        put_named(metrics, col_text(row, COL_NAME), json_f64(col_f64(row, COL_LAST)));
+        if (map_u64_has(&repeated, col_u64(row, COL_KEY))) {
+            names = names != NULL ? names : put_array(object, "repeated_params");
+            json_push(names, json_utf8(col_text(row, COL_NAME)));
+        }
+    }
+    AUTO_RUN_RESULTS struct run_results results =
+        run_results_read(&reader->db, run, 0, REPEATS_COMBINED);
+    replace_metrics(&results, metrics);
+}
+
+bool put_first_run(struct store_reader *reader, json_t *row, uint64_t run)
+{
+    if (strcmp(json_text(row, "kind"), "trial") != 0
+        || stmt_u64(stmt_of(&reader->db, SQL_HAS_REPEATS, run)) == 0) {
+        return false;
+    }
+    AUTO_RUN_RESULTS struct run_results results =
+        run_results_read(&reader->db, run, 0, REPEATS_APART);
+    replace_metrics(&results, json_object_get(row, "metrics"));
+    json_put_i64(row, "repeat", 1);
+    if (results.has_failed) {
+        json_put_bool(row, "repeat_failed", true);
+    }
+    return true;
+}
+
+void put_result_details(struct store_reader *reader, json_t *trial, uint64_t run)
+{
+    AUTO_RUN_RESULTS struct run_results results =
+        run_results_read(&reader->db, run, 0, REPEATS_COMBINED);
+    AUTO_JSON json_t *spreads = json_object();
+    for (size_t i = 0; i < results.metrics.len; i++) {
+        const struct metric_result *result = &results.metrics.ptr[i];
+        if (isfinite(result->runs.spread)) {
+            put_named(spreads, result->name, json_f64(result->runs.spread));
+        }
+    }
+    if (json_object_size(spreads) > 0) {
+        json_put(trial, "spreads", json_incref(spreads));
+    }
+    if (results.read != READ_LAST) {
+        json_put_str(trial, "read", objective_read_name(results.read).text);
+    }
+}
