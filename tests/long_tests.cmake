@@ -14,7 +14,8 @@ set_tests_properties(
   programs_init programs_init_try programs_options programs_series
   programs_values python_optuna_local python_optuna_scripts python_preload
   python_preload_kills python_results python_study python_wheel
-  results_browse results_logged_runs results_nested_runs results_plot results_plot_svg
+  results_browse results_logged_runs results_nested_runs results_one_result results_plot
+  results_plot_svg
   search_findings search_follow_up search_guess search_import_optuna search_open_space
   search_shared_study search_stopped_trials serving_check_metrics serving_differential
   serving_lifecycle serving_python_models serving_score serving_score_output serving_serve
