@@ -119,6 +119,27 @@ def compare(lab):
     assert "cells/19" in lab.winnow("compare", "last", "last/0").out, "a sweep's best trial"
 
 
+def compare_setups(lab):
+    for name, model, layers in ("monday", "resnet", 2), ("tuesday", "transformer", 12):
+        lab.write("p/train.sh", f"echo loss={layers} # {name}\n")
+        lab.write("p/c.yaml", f"lr: 1\nsame: 1\nnet:\n  layers: {layers}\n")
+        lab.winnow("run", lab.write("p/s.yaml", json.dumps({
+            "sweep": 1, "name": name, "config": "c.yaml", "objective": {"metric": "loss"},
+            "command": f"sh train.sh --config {{config}} --model {model} --epochs 3",
+            "space": {"lr": [0.1]}, "search": {"sampler": "grid"}})), "--http", "none")
+    for part in "", "/0":
+        a, b = "monday" + part, "tuesday" + part
+        rows = {(row["what"], row["name"]): (row.get(a), row.get(b))
+                for row in lab.json("compare", a, b)
+                if row["what"] in ("arguments", "config", "code")}
+        for file in "train.sh", "c.yaml":
+            equal(len(set(rows.pop(("code", file)))), 2, file)
+        equal(rows, {("arguments", "--model"): ("resnet", "transformer"),
+                     ("config", "net.layers"): ("2", "12")})
+        assert "transformer" in lab.winnow("compare", a, b).out
+        assert "train.sh" in lab.winnow("project", a, b, status=1).out
+
+
 def export(lab):
     sweep(lab)
     table = list(csv.DictReader(io.StringIO(lab.winnow("export", "last").out)))
@@ -140,4 +161,4 @@ def export(lab):
 
 
 if __name__ == "__main__":
-    main(trials, pages, runs, mlflow, compare, export)
+    main(trials, pages, runs, mlflow, compare, compare_setups, export)

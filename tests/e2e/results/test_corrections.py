@@ -105,6 +105,14 @@ def chosen_columns_in_csv(lab):
     assert "a file named 'json'" in lab.winnow("report", "s", "-o", "json").err
 
 
+def a_deleted_sweep_is_marked(lab):
+    lab.winnow("run", lab.write("s.yaml", SWEEP), *RUN)
+    client, sweep = Client(lab.tracking()[1]), lab.json("show", "s")["id"]
+    for action in "delete", "restore":
+        client.post(f"runs/{action}", run_id=sweep)
+        equal("deleted" in lab.winnow("ls").out, action == "delete", action)
+
+
 def log_run(client, name, parent=None, metrics=None, **params):
     tags = [{"key": "mlflow.parentRunId", "value": parent}] if parent else []
     run = client.new_run(run_name=name, tags=tags)
@@ -140,4 +148,4 @@ def trees_and_splits(lab):
 if __name__ == "__main__":
     main(excluded_trials_stay_listed, a_retry_is_a_new_trial, a_bogus_target_does_not_end_the_sweep,
          import_skips_them, the_new_best_model_is_registered, chosen_columns_in_csv,
-         trees_and_splits)
+         trees_and_splits, a_deleted_sweep_is_marked)

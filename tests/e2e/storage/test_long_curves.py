@@ -67,6 +67,52 @@ def plots_keep_the_extremes(lab):
         equal((min(drawn), max(drawn), drawn[-1]), (min(values), max(values), values[-1]))
 
 
+def thinned_curves_keep_their_level_and_spikes(lab):
+    rng = random.Random(3)
+    values = [int(rng.random() < 0.1) for _ in range(20000)]
+    values[0], values[7001], values[13003], values[-1] = 2, 9, -7, 3
+    lab.write("curve", "".join(f"step={i} val={value}\n" for i, value in enumerate(values)))
+    write_sweep(lab, "s", "sh -c 'cat curve' {x}")
+    lab.winnow(*RUN)
+    run = lab.json("show", "s/0")["run_id"]
+    url = lab.start("ui", "--http", "127.0.0.1:0").wait_out(r"http://[\d.:]+").group()
+    rows = lab.json("plot", "curves", "s")
+    curves = [{key: [row[key] for row in rows] for key in ("step", "value", "min", "max")}]
+    for route in "sweeps/s/curves?points=100", f"curves?runs={run}&key=val&points=100":
+        with urllib.request.urlopen(f"{url}/api/winnow/v1/{route}") as response:
+            curves += json.load(response)["curves"]
+        equal(len(curves[-1]["step"]), 100)
+    for curve in curves:
+        steps, means = curve["step"], curve["value"]
+        equal((steps[0], means[0], steps[-1], means[-1]), (0, 2, 19999, 3))
+        assert abs(statistics.fmean(means[1:-1]) - statistics.fmean(values[1:-1])) < 1e-3
+        for side, spike in ("max", 7001), ("min", 13003):
+            assert abs(steps[curve[side].index(values[spike])] - spike) <= 20000 / len(steps)
+
+
+def smoothing_uses_all_points(lab):
+    for steps in 50, 5000:
+        values = [row[0] for row in write_curve(lab, random.Random(4), steps)]
+        write_sweep(lab, f"s{steps}", "sh -c 'cat curve' {x}")
+        lab.winnow(*RUN)
+        weight, average, smoothed = 0.9 ** min(1, 1000 / steps), 0, []
+        for count, value in enumerate(values, 1):
+            average = weight * average + (1 - weight) * value
+            smoothed.append(average / (1 - weight ** count))
+        rows = lab.json("plot", "curves", "last", "--smooth", "0.9")
+        for row in rows if steps == 50 else (rows[0], rows[-1]):
+            assert math.isclose(row["value"], smoothed[row["step"]]), row
+        assert all(abs(row["value"] - smoothed[row["step"]]) < 0.1 for row in rows)
+
+
+def a_report_has_the_end_of_a_long_log(lab):
+    write_curve(lab, random.Random(5), 3000)
+    lab.write("end", "the final evaluation follows\n" + "a class is fine\n" * 20)
+    write_sweep(lab, "s", "sh -c 'cat curve end' {x}")
+    lab.winnow(*RUN)
+    assert "the final evaluation follows" in lab.winnow("report", "s", "-o", "-").out
+
+
 def a_thinned_curve_says_so(lab):
     write_sweep(lab, "s", "echo val={x}")
     lab.winnow(*RUN)
@@ -88,4 +134,6 @@ def a_continued_sweep_prunes_by_its_stored_curves(lab):
 
 
 main(every_read_equals_a_direct_computation, plots_keep_the_extremes, a_thinned_curve_says_so,
+     thinned_curves_keep_their_level_and_spikes, smoothing_uses_all_points,
+     a_report_has_the_end_of_a_long_log,
      a_continued_sweep_prunes_by_its_stored_curves, a_long_file_is_replaced_by_a_longer_one)
