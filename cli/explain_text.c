@@ -288,6 +288,9 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
         add_cause(event, out);
     } else if (text_is(event, "kind", "LATE_END")) {
         strbuf_adds(out, "delivered its remaining reports");
+    } else if (text_is(event, "kind", "ARTIFACTS_DROPPED")) {
+        strbuf_adds(out, "files that are no longer needed were deleted");
+        add_cause(event, out);
     } else {
         const char *state = json_text(event, "state");
         strbuf_adds(out, state[0] != '\0' ? state : json_text(event, "kind"));

@@ -58,6 +58,7 @@ static struct kept_directory read_kept(struct str fields)
     struct kept_directory kept = { .job = next_field(&fields) };
     AUTO_FREE char *state = next_field(&fields);
     kept.is_undelivered = strcmp(state, "undelivered") == 0;
+    kept.is_running = strcmp(state, "runs") == 0;
     kept.sweeps = next_field(&fields);
     kept.place = next_field(&fields);
     return kept;
@@ -145,18 +146,19 @@ bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature)
     return (description.features & feature) != 0;
 }
 
-uint32_t pool_text_undelivered(const char *text)
+struct kept_work pool_text_kept_work(const char *text)
 {
+    struct kept_work work = { 0 };
     AUTO_POOL_SPEC struct pool_spec *spec = NULL;
     if (text == NULL || pool_spec_parse(text, "--pool", &spec, NULL) != ERR_OK) {
-        return 0;
+        return work;
     }
     AUTO_POOL_DESCRIPTION struct pool_description program = pool_describe(spec, NULL);
-    uint32_t count = 0;
     for (size_t i = 0; i < program.kept.len; i++) {
-        count += program.kept.ptr[i].is_undelivered;
+        work.undelivered += program.kept.ptr[i].is_undelivered;
+        work.running += program.kept.ptr[i].is_running;
     }
-    return count;
+    return work;
 }
 
 bool pool_text_runs_steps(const char *text)

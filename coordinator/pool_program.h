@@ -14,6 +14,7 @@ struct kept_directory {
     char *job, *place;
     char *sweeps;        /* the ids of those that it served, separated by spaces */
     bool is_undelivered; /* it may have results, and not only checkpoints or a cache */
+    bool is_running;     /* its job was, when the host was last reached */
 };
 
 struct pool_description {
@@ -34,8 +35,12 @@ void pool_description_fini(struct pool_description *description);
 #define AUTO_POOL_DESCRIPTION CLEANUP(pool_description_fini)
 
 bool pool_program_has(const struct pool_spec *pool, enum pool_feature feature);
-/* The kept directories with results of the pool with this text, which may be NULL. */
-uint32_t pool_text_undelivered(const char *text);
+
+struct kept_work {
+    uint32_t undelivered, running;
+};
+/* Counts the kept directories of the pool with this text, which may be NULL. */
+struct kept_work pool_text_kept_work(const char *text);
 /* Whether the pool with this text, which may be NULL, needs a surrounding job. */
 bool pool_text_runs_steps(const char *text);
 

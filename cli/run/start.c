@@ -43,9 +43,11 @@ void start_config_from(const struct launch *launch, struct local_run_config *con
 {
     struct attachment_config *setup = &config->workers.attachment;
     struct coordinator_options *options = &setup->options;
-    config->workers.undelivered = pool_text_undelivered(launch->first_pool);
+    struct kept_work kept = pool_text_kept_work(launch->first_pool);
+    config->workers.undelivered = kept.undelivered;
+    config->workers.has_kept_work = kept.undelivered + kept.running > 0;
     /* A finished sweep's file adds no pool. */
-    config->workers.pool = config->workers.undelivered > 0
+    config->workers.pool = config->workers.has_kept_work
                                ? text_or(launch->pool, launch->first_pool)
                                : launch->pool;
     config->workers.uses_shared_pools = launch->is_submitted;

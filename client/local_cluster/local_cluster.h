@@ -73,6 +73,7 @@ struct local_workers_config {
     const struct trial_observer *observer; /* may be NULL */
     const char *pool;           /* added to those of the sweep files; may be NULL */
     uint32_t undelivered;       /* of that pool, as in struct pool */
+    bool has_kept_work;         /* its hosts may have results of an earlier command */
     bool expects_no_gpu_trials; /* see struct agent_config */
     bool keeps_pool;            /* no job is ever cancelled */
     bool uses_shared_pools;     /* those of `winnow coordinator`, which outlive it */

@@ -221,7 +221,7 @@ enum err_code start_reach(const struct start_request *request,
                              : ERR_OK;
     bool delivers =
         code == ERR_STATE && strcmp(json_text(earlier, "state"), "finished") == 0
-        && (workers->found_staged_files || workers->config.undelivered > 0
+        && (workers->found_staged_files || workers->config.has_kept_work
             || json_flag(workers->status, "awaits_agent")
             || (workers->agent != NULL && agent_undelivered(workers->agent).files > 0));
     if (delivers) {

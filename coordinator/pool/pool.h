@@ -115,6 +115,7 @@ struct pool {
     bool unused;            /* set by the caller: no sweep file defines it any more */
     bool is_frozen;         /* … no command is there to make its calls */
     bool is_unattended;     /* … nobody is there to restart it after it has stopped */
+    bool trials_wait;       /* … some wait for the agent that has their checkpoints */
     uint64_t group;         /* … it serves the needs of this group */
     bool busy;              /* a call is out … */
     bool proven;            /* one of its agents came */

@@ -104,7 +104,7 @@ static void end_job(struct pool *pool,
         fail(pool, false, now);
         cause = mem_printf("ended before its agent came%s%s",
                            words[0] != '\0' ? ": " : "", words);
-    } else if (job->seen && !job->worked && pool->wanted) {
+    } else if (job->seen && !job->worked && pool->wanted && !pool->trials_wait) {
         fail(pool, false, now);
         pool->is_used_up = (pool->features & POOL_RUNS_STEPS) != 0;
         cause = mem_strdup(

@@ -316,7 +316,8 @@ await_pool(struct engine *engine, const struct agent *first, struct effects *eff
             struct pool_job *job = pool->jobs.ptr[k];
             struct agent *other = map_u64_get(&engine->job_agents, job->number);
             if (other != NULL && pool_job_gets_grace(job, engine->now)) {
-                engine_await_return(engine, other, "its network may be back", effects);
+                engine_await_return(engine, other, "other hosts can be reached again",
+                                    effects);
             }
         }
     }

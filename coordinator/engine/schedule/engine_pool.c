@@ -192,12 +192,17 @@ static void find_unused(const struct engine *engine)
 /* A pool is frozen while its holder is absent, unless it is being removed. */
 static void find_holders(const struct engine *engine)
 {
+    bool trials_wait = false;
+    for (size_t i = 0; i < engine->active.len; i++) {
+        trials_wait |= engine->active.ptr[i]->waiting > 0;
+    }
     for (size_t i = 0; i < engine->pools.list.len; i++) {
         struct pool *pool = engine->pools.list.ptr[i];
         struct ev_hold hold;
         bool is_held = holder_find(
             engine, pool->holder != 0 ? pool->holder : engine->primary, &hold);
         pool->is_frozen = !is_held && !pool->leaving;
+        pool->trials_wait = trials_wait;
         pool->is_unattended = hold.is_unattended;
         pool->group = holder_group(engine, pool->holder);
     }
