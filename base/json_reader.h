@@ -21,7 +21,7 @@
 #include "base/err.h"
 #include "base/json.h"
 
-#define JSON_READER_KEYS_MAX 24
+#define JSON_READER_KEYS_MAX 32
 
 struct json_reader {
     const json_t *object; /* borrowed */

@@ -100,6 +100,21 @@ static bool is_search(struct compare *compare, const char *text, const json_t *r
     return false;
 }
 
+/* With --metric, a trial is read as `winnow table` reads it then. */
+static enum err_code read_shown(const struct compare *compare,
+                                const char *ref,
+                                json_t **out,
+                                struct err *err)
+{
+    AUTO_JSON json_t *args = json_object_with("ref", ref);
+    json_put_optional(args, "metric", compare->opts->values[OPT_METRIC]);
+    /* An older coordinator refuses that field. */
+    return opt_given(compare->opts, OPT_METRIC)
+                   && look_query(compare->look, "show", args, out, NULL) == ERR_OK
+               ? ERR_OK
+               : look_ask(compare->look, "show", "ref", ref, out, err);
+}
+
 /* The best run of a search under the name and id of the search, with the `objective`
  * that selected it. */
 static enum err_code read_best(const struct compare *compare,
@@ -120,8 +135,7 @@ static enum err_code read_best(const struct compare *compare,
         return err->code;
     }
     json_t *trial = json_array_get(best, 0);
-    if (look_ask(compare->look, "show", "ref", json_text(trial, "run_id"), out, err)
-        != ERR_OK) {
+    if (read_shown(compare, json_text(trial, "run_id"), out, err) != ERR_OK) {
         return err->code;
     }
     if (json_object_get(trial, "missed") != NULL) {
@@ -147,7 +161,7 @@ static enum err_code
 read_run(struct compare *compare, const char *text, json_t **out, struct err *err)
 {
     AUTO_JSON json_t *own = NULL;
-    enum err_code code = look_ask(compare->look, "show", "ref", text, &own, err);
+    enum err_code code = read_shown(compare, text, &own, err);
     if (!is_search(compare, text, own)) {
         *out = mem_take(&own);
         return code;
@@ -321,6 +335,12 @@ static enum err_code find_objective(struct compare *compare, struct err *err)
 
 /* ---- the table ---- */
 
+static bool can_win(const json_t *run)
+{
+    return !str_list_has(STR_LIT("excluded failed cancelled FAILED KILLED"), ' ',
+                         text_or(json_str(run, "state"), json_text(run, "status")));
+}
+
 /* Index of the best value; compare->len when there is none. */
 static size_t best_of(const struct compare *compare, const char *metric)
 {
@@ -331,7 +351,7 @@ static size_t best_of(const struct compare *compare, const char *metric)
         const json_t *item = json_object_get(metrics, metric);
         double here = 0;
         if (item == NULL || json_f64_value(item, &here) != ERR_OK || !isfinite(here)
-            || strcmp(json_text(compare->runs[i], "state"), "excluded") == 0) {
+            || !can_win(compare->runs[i])) {
             continue;
         }
         bool better = compare->maximize ? here > value : here < value;

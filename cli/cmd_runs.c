@@ -203,6 +203,18 @@ next_with_means(void *ctx, json_t **rows_out, bool *more_out, struct err *err)
     return code;
 }
 
+/* Names the first run of a repeated trial as a tree does. */
+static enum err_code
+next_named(void *ctx, json_t **rows_out, bool *more_out, struct err *err)
+{
+    enum err_code code = list_next_page(ctx, rows_out, more_out, err);
+    for (size_t i = 0; i < json_array_size(*rows_out); i++) {
+        json_array_set_new(*rows_out, i,
+                           run_tree_indented(json_array_get(*rows_out, i), 0));
+    }
+    return code;
+}
+
 /* Leaves the members that the `runs` query returns for a whole tree. */
 static void remove_summaries(json_t *runs)
 {
@@ -273,7 +285,7 @@ static int cmd_runs(const struct opts *opts)
         return output_fail(&err);
     }
     const struct list list = {
-        .next = as_tree ? next_with_means : list_next_page,
+        .next = as_tree ? next_with_means : next_named,
         .ctx = as_tree ? (void *)&tree : (void *)&pages,
         .columns = as_tree ? tree_columns : run_columns,
         .columns_len = as_tree ? ARRAY_LEN(tree_columns) : ARRAY_LEN(run_columns),

@@ -87,7 +87,7 @@ void run_tree_fini(struct run_tree *tree);
 enum err_code
 run_tree_next(void *ctx, json_t **rows_out, bool *more_out, struct err *err) MUST_USE;
 
-/* The run with its name indented. */
+/* The run with its name indented, and with .1 if it is the first of several. */
 json_t *run_tree_indented(json_t *run, size_t depth);
 
 #endif

@@ -114,6 +114,17 @@ push_current(struct store_reader *reader, const struct walk *walk, json_t *runs)
     json_put_i64(run, "depth", walk->depth);
 }
 
+static bool results_match(const struct walk *walk, const struct search *search)
+{
+    struct search own = *search; /* borrows */
+    AUTO_RUN_SET struct run_set run = { .span = 0 };
+    own.repeats_apart = walk->depth < walk->depth_max;
+    vec_push(&run.runs, walk->run);
+    run_set_seal(&run);
+    search_set_filter(walk->db, &own, &run);
+    return run.runs.len > 0;
+}
+
 static json_t *
 read_page(struct store_reader *reader, struct walk *walk, const struct search *search)
 {
@@ -121,13 +132,16 @@ read_page(struct store_reader *reader, struct walk *walk, const struct search *s
     json_t *runs = put_array(page, "runs");
     AUTO_SQL struct sql sql;
     sql_init(&sql);
-    write_test(walk, &search->filter, &sql);
+    bool by_results = results_need_overlay(walk->db, search);
+    write_test(walk,
+               by_results ? &(struct filter){ .clauses = { 0 } } : &search->filter,
+               &sql);
     AUTO_STMT struct stmt test = sql_open(&sql, walk->db);
     while (db_ok(walk->db) && walk->run != 0 && json_array_size(runs) < search->max) {
         stmt_again(&test);
         sql_bind(&sql, &test);
         bind_u64(&test, walk->run);
-        if (stmt_i64(&test, 0) != 0) {
+        if (stmt_i64(&test, 0) != 0 && (!by_results || results_match(walk, search))) {
             push_current(reader, walk, runs);
         }
         walk_next(walk);
@@ -141,7 +155,9 @@ read_page(struct store_reader *reader, struct walk *walk, const struct search *s
 
 json_t *query_descendants(struct store_reader *reader, struct json_reader *args)
 {
-    AUTO_SEARCH struct search search = { .of = FILTER_WINNOW };
+    AUTO_SEARCH struct search search = { .of = FILTER_WINNOW,
+                                         .overlay = results_overlay,
+                                         .repeats_apart = true };
     struct walk walk = { .db = &reader->db, .depth_max = INT64_MAX };
     bool with_root = true;
     const char *text = json_read_str(args, "run");

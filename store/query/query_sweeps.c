@@ -14,6 +14,7 @@
 #include "core/spec/spec_secret.h"
 #include "core/states.h"
 #include "store/query/query_matrix.h"
+#include "store/query/results/run_results.h"
 
 /* `progress` names at most so many running trials. */
 #define RUNNING_SHOWN_MAX 1000
@@ -471,16 +472,45 @@ static json_t *with_children(struct store_reader *reader, json_t *shown, uint64_
     return shown;
 }
 
+/* SWEEP/N.1 names the first run of a repeated trial. `metric` may be NULL. */
+static json_t *show_trial(struct store_reader *reader,
+                          const struct ref *ref,
+                          const char *text,
+                          const char *metric)
+{
+    json_t *trial = with_children(reader, trial_show(reader, ref), ref->run);
+    if (trial == NULL) {
+        return NULL;
+    }
+    bool is_first =
+        json_flag(trial, "repeated") && str_ends(str_from(text), STR_LIT(".1"));
+    bool reads_last =
+        metric != NULL && strcmp(metric, json_text(trial, "objective")) != 0;
+    put_result_details(reader, trial, ref->run,
+                       is_first ? REPEATS_APART : REPEATS_COMBINED, reads_last);
+    if (is_first) {
+        AUTO_FREE char *name = mem_printf("%s.1", ref->name);
+        json_put_str(trial, "name", name);
+        json_put_i64(trial, "repeat", 1);
+        json_copy_member(json_object_get(trial, "metrics"),
+                         json_text(trial, "objective"), trial, "value");
+        json_object_del(trial, "repeated");
+    }
+    return trial;
+}
+
 json_t *query_show(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
+    const char *metric = NULL;
+    json_read_opt_str(args, "metric", &metric);
     AUTO_REF struct ref ref = ref_find(reader, text);
     switch (ref.kind) {
     case RUN_SWEEP:
         return one_sweep(reader, ref.run, true);
     case RUN_TRIAL:
     case RUN_REPEAT:
-        return with_children(reader, trial_show(reader, &ref), ref.run);
+        return show_trial(reader, &ref, text, metric);
     case RUN_CLIENT:
         return ref.is_matrix ? matrix_summary(reader, ref.run)
                              : with_children(reader, run_show(reader, &ref), ref.run);

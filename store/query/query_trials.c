@@ -424,6 +424,16 @@ static void put_runs(struct store_reader *reader, json_t *trial, uint64_t run)
     }
 }
 
+static void
+put_objective_name(struct store_reader *reader, json_t *trial, uint64_t sweep)
+{
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_OBJECTIVE, sweep);
+    if (sweep_has_objective(reader, sweep) && stmt_next(row)) {
+        put_col_text(trial, "objective", row, 1);
+    }
+    stmt_end(row);
+}
+
 json_t *trial_show(struct store_reader *reader, const struct ref *ref)
 {
     AUTO_JSON json_t *found = json_array();
@@ -442,7 +452,7 @@ json_t *trial_show(struct store_reader *reader, const struct ref *ref)
     put_runs(reader, trial, ref->run);
     put_logged(reader, trial, ref->run);
     put_metrics(reader, trial, ref->run);
-    put_result_details(reader, trial, ref->run);
+    put_objective_name(reader, trial, ref->parent);
     put_tags(reader, trial, ref->run);
     put_libraries(&reader->db, trial, ref->parent);
     put_attempts(reader, trial, ref->run);

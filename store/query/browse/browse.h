@@ -41,7 +41,8 @@ struct run_set selection_level(const struct selection *selection);
 /* The filter's matches in the whole scope. */
 struct matches {
     struct run_set runs;
-    struct run_set ancestors; /* runs that have one of them below */
+    struct run_set first_runs; /* repeated trials whose first run matches */
+    struct run_set ancestors;  /* runs that have one of either below */
 };
 struct matches selection_matches(const struct selection *selection);
 

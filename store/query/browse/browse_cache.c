@@ -28,6 +28,7 @@ static void forget_matches(struct browse_cache *cache)
 {
     mem_free(mem_take(&cache->filter));
     run_set_fini(&cache->matches.runs);
+    run_set_fini(&cache->matches.first_runs);
     run_set_fini(&cache->matches.ancestors);
 }
 
@@ -113,8 +114,11 @@ struct run_set browse_cache_runs(struct store_reader *reader,
     struct run_set set = { .span = 0 };
     for (size_t i = 0; i < level->runs.len; i++) {
         uint64_t run = level->runs.ptr[i];
-        if (matches == NULL || run_set_has(&matches->runs, run)
-            || run_set_has(&matches->ancestors, run)) {
+        bool is_first_run = run == selection->search.parent;
+        if (matches == NULL
+            || (is_first_run ? run_set_has(&matches->first_runs, run)
+                             : run_set_has(&matches->runs, run)
+                                   || run_set_has(&matches->ancestors, run))) {
             vec_push(&set.runs, run);
         }
     }

@@ -172,10 +172,12 @@ static void put_matches(const struct matches *matches,
 {
     json_put_i64(result, "matches", (int64_t)matches->runs.runs.len);
     for (size_t i = 0; i < len; i++) {
+        bool is_first_run = json_int(rows[i].json, "repeat") == 1;
         json_put_bool(rows[i].json, "matches",
-                      run_set_has(&matches->runs, rows[i].run));
+                      run_set_has(is_first_run ? &matches->first_runs : &matches->runs,
+                                  rows[i].run));
         json_put_bool(rows[i].json, "matches_below",
-                      run_set_has(&matches->ancestors, rows[i].run));
+                      !is_first_run && run_set_has(&matches->ancestors, rows[i].run));
     }
 }
 

@@ -228,20 +228,51 @@ struct run_set selection_runs(const struct selection *selection)
     return set;
 }
 
+static void add_with_ancestors(struct db *db,
+                               uint64_t run,
+                               struct map_u64 *seen,
+                               struct run_set *out)
+{
+    for (; run != 0 && !map_u64_has(seen, run);
+         run = stmt_u64(stmt_of(db, SQL_RUN_PARENT_OF, run))) {
+        map_u64_set(seen, run, NULL);
+        vec_push(&out->runs, run);
+    }
+}
+
+static struct run_set repeated_trials_among(struct db *db, const struct run_set *scope)
+{
+    struct run_set set = { .span = 0 };
+    for (struct stmt *row = stmt_use(db, SQL_REPEATED_ALL); stmt_next(row);) {
+        if (run_set_has(scope, col_u64(row, 0))) {
+            vec_push(&set.runs, col_u64(row, 0));
+        }
+    }
+    run_set_seal(&set);
+    return set;
+}
+
 struct matches selection_matches(const struct selection *selection)
 {
     struct selection whole = *selection; /* borrows */
     whole.search.parent = 0;
     whole.top_level = whole.only_parents = false;
-    struct matches matches = { .runs = selection_runs(&whole) };
+    struct db *db = selection->db;
+    struct matches matches = { .runs = selection_level(&whole) };
+    matches.first_runs = repeated_trials_among(db, &matches.runs);
+    whole.search.repeats_apart = false;
+    search_set_filter(db, &whole.search, &matches.runs);
+    whole.search.repeats_apart = true;
+    search_set_filter(db, &whole.search, &matches.first_runs);
     struct map_u64 seen = { 0 };
     for (size_t i = 0; i < matches.runs.runs.len; i++) {
-        uint64_t run = matches.runs.runs.ptr[i];
-        while ((run = stmt_u64(stmt_of(selection->db, SQL_RUN_PARENT_OF, run))) != 0
-               && !map_u64_has(&seen, run)) {
-            map_u64_set(&seen, run, NULL);
-            vec_push(&matches.ancestors.runs, run);
-        }
+        uint64_t parent =
+            stmt_u64(stmt_of(db, SQL_RUN_PARENT_OF, matches.runs.runs.ptr[i]));
+        add_with_ancestors(db, parent, &seen, &matches.ancestors);
+    }
+    for (size_t i = 0; i < matches.first_runs.runs.len; i++) {
+        add_with_ancestors(db, matches.first_runs.runs.ptr[i], &seen,
+                           &matches.ancestors);
     }
     map_u64_fini(&seen);
     run_set_seal(&matches.ancestors);

@@ -72,7 +72,7 @@ has_exceptions(struct db *db, const struct search *search, const struct filter_k
     return found.runs.len > 0;
 }
 
-static bool needs_overlay(struct db *db, const struct search *search)
+bool results_need_overlay(struct db *db, const struct search *search)
 {
     bool found = false;
     for (size_t i = 0; i < search->filter.clauses.len && !found; i++) {
@@ -107,7 +107,7 @@ static struct run_set read_scope(struct db *db, const struct search *search)
 void results_search(struct db *db, struct search *search, struct search_page *page_out)
 {
     uint64_t offset = 0;
-    if (!needs_overlay(db, search)
+    if (!results_need_overlay(db, search)
         || (search->token != NULL
             && num_parse_u64(str_from(search->token), &offset) != ERR_OK)) {
         search_run(db, search, page_out);

@@ -26,6 +26,7 @@ struct result_source {
     char *metric;
     double value; /* of the trial, as the engine has combined it */
     bool uses_median;
+    bool reads_last; /* given: whatever the objective says */
 };
 
 static void source_fini(struct result_source *source)
@@ -42,10 +43,10 @@ read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out
         return false;
     }
     struct sweep_facts facts = db_sweep_facts(db, col_text(row, COL_TEXT));
-    const struct objective objective = { .goal = col_i64(row, COL_MAXIMIZE) != 0
-                                                     ? GOAL_MAX
-                                                     : GOAL_MIN,
-                                         .read = facts.read };
+    const struct objective objective = {
+        .goal = col_i64(row, COL_MAXIMIZE) != 0 ? GOAL_MAX : GOAL_MIN,
+        .read = out->reads_last ? READ_LAST : facts.read
+    };
     out->run = (struct result_run){ .key = run,
                                     .repeat = col_u32(row, COL_REPEAT),
                                     .has_children = col_i64(row, COL_HAS_REPEATS) != 0,
@@ -55,8 +56,9 @@ read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out
                                          .likely_step = col_i64(row, COL_STEP) };
     out->value = col_f64(row, COL_VALUE);
     out->uses_median = facts.uses_median;
-    bool differs = even_so || out->run.has_children || out->reading.read != READ_LAST;
-    if (differs && facts.has_objective) {
+    bool differs = even_so || out->reads_last || out->run.has_children
+                   || out->reading.read != READ_LAST;
+    if (differs && facts.has_objective && !out->reads_last) {
         out->reading.metric = out->metric = mem_strdup(col_text(row, COL_METRIC));
     }
     stmt_end(row);
@@ -94,13 +96,16 @@ static void add_run(struct result_source *source, int64_t key, struct map_str *s
 }
 
 /* Returns whether any has finished. */
-static bool
-add_finished_runs(struct db *db, uint64_t trial, int64_t key, struct map_str *samples)
+static bool add_finished_runs(const struct result_source *trial,
+                              int64_t key,
+                              struct map_str *samples)
 {
+    struct db *db = trial->reading.db;
     bool found = false;
-    struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial);
+    struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial->run.key);
     for (; stmt_next(row); found = true) {
-        CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+        CLEANUP(source_fini)
+        struct result_source source = { .reads_last = trial->reads_last };
         if (read_source(db, col_u64(row, 0), true, &source)) {
             add_run(&source, key, samples);
         }
@@ -114,10 +119,10 @@ static struct run_summary summarize(const sample *values, bool median)
     return runs_summarize(&rules, values->ptr, values->len);
 }
 
-struct run_results
-run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
+static struct run_results read_results(
+    struct db *db, uint64_t run, int64_t key, enum repeats_view view, bool reads_last)
 {
-    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+    CLEANUP(source_fini) struct result_source source = { .reads_last = reads_last };
     CLEANUP(map_str_fini) struct map_str samples = { 0 };
     if (!read_source(db, run, false, &source)) {
         return (struct run_results){ .read = READ_LAST };
@@ -126,7 +131,7 @@ run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view vie
                                    .is_repeated = source.run.has_children,
                                    .has_failed = source.run.has_failed };
     bool is_combined = results.is_repeated && view == REPEATS_COMBINED
-                       && add_finished_runs(db, run, key, &samples);
+                       && add_finished_runs(&source, key, &samples);
     if (!is_combined) {
         add_run(&source, key, &samples);
     }
@@ -144,6 +149,12 @@ run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view vie
         mem_free(values);
     }
     return results;
+}
+
+struct run_results
+run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
+{
+    return read_results(db, run, key, view, false);
 }
 
 void run_results_fini(struct run_results *results)
@@ -203,10 +214,15 @@ bool put_first_run(struct store_reader *reader, json_t *row, uint64_t run)
     return true;
 }
 
-void put_result_details(struct store_reader *reader, json_t *trial, uint64_t run)
+void put_result_details(struct store_reader *reader,
+                        json_t *trial,
+                        uint64_t run,
+                        enum repeats_view view,
+                        bool reads_last)
 {
     AUTO_RUN_RESULTS struct run_results results =
-        run_results_read(&reader->db, run, 0, REPEATS_COMBINED);
+        read_results(&reader->db, run, 0, view, reads_last);
+    replace_metrics(&results, json_object_get(trial, "metrics"));
     AUTO_JSON json_t *spreads = json_object();
     for (size_t i = 0; i < results.metrics.len; i++) {
         const struct metric_result *result = &results.metrics.ptr[i];

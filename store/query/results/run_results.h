@@ -40,8 +40,13 @@ void run_results_fini(struct run_results *results);
 /* Turns the row of a repeated trial into that of its first run, with `repeat`. Returns
  * false for any other run. */
 bool put_first_run(struct store_reader *reader, json_t *row, uint64_t run);
-/* For `show`: `read` and `spreads`, where they apply. */
-void put_result_details(struct store_reader *reader, json_t *trial, uint64_t run);
+/* For `show`: replaces `metrics`, and adds `read` and `spreads` where they apply.
+ * `reads_last` is for a trial that is judged by another metric than its objective. */
+void put_result_details(struct store_reader *reader,
+                        json_t *trial,
+                        uint64_t run,
+                        enum repeats_view view,
+                        bool reads_last);
 
 /* ---- result_search.c ---- */
 
@@ -52,6 +57,8 @@ void results_overlay(struct db *db,
                      const char *metric,
                      search_value_fn *visit,
                      void *ctx);
+/* Whether any of its metrics has results that are not last values. */
+bool results_need_overlay(struct db *db, const struct search *search);
 /* As search_run, with that overlay. */
 void results_search(struct db *db, struct search *search, struct search_page *page_out);
 
