@@ -152,5 +152,7 @@ bool configurations_differ(const configuration_list *list,
 
 /* Fills `cells`. Unless it `selects`, each configuration is one. */
 void run_table_select(struct run_table *results, bool selects);
+/* After that: negative if `a` is the better one. */
+int configuration_cmp(const struct configuration *a, const struct configuration *b);
 
 #endif

@@ -94,6 +94,15 @@ static bool is_better(const struct configuration *a, const struct configuration 
                : a->loss + RESULT_TIE_TOLERANCE * fabs(a->loss) < b->loss;
 }
 
+int configuration_cmp(const struct configuration *a, const struct configuration *b)
+{
+    bool is_missing = isnan(a->loss);
+    if (is_missing != (bool)isnan(b->loss)) {
+        return is_missing ? 1 : -1;
+    }
+    return (int)is_better(b, a) - (int)is_better(a, b);
+}
+
 static void select_best(struct result_cell *cell)
 {
     mark_complete(&cell->configurations);

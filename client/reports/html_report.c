@@ -44,7 +44,7 @@ struct page_data {
     json_t *args;      /* of each query about it */
     json_t *responses; /* by request path */
     json_t *trials;    /* best first */
-    bool is_matrix;    /* it has only its table, figures and cells */
+    bool is_matrix;    /* it has no trials of its own */
     bool is_guessed;   /* the metric in `args` */
 };
 
@@ -121,16 +121,43 @@ static void add_plots(struct page_data *report)
     add_part(report, "allocation", NULL);
 }
 
-static void add_curve(struct page_data *report,
-                      const char *run,
-                      const char *metric,
-                      uint64_t points_max)
+/* With the list of its metrics. `runs` share the report's points. */
+static void add_curves(struct page_data *report, const char *run, uint64_t runs)
 {
-    AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
-    json_t *args = json_object_with("runs", run);
-    json_put_str(args, "key", metric);
-    json_put_i64(args, "points", (int64_t)points_max);
-    add_response(report, key, "run_curves", args);
+    AUTO_FREE char *path = mem_printf("runs/%s/metrics", run);
+    if (json_object_get(report->responses, path) != NULL) {
+        return;
+    }
+    const json_t *metrics =
+        add_response(report, path, "metrics", json_object_with("run", run));
+    size_t len = json_array_size(metrics);
+    uint64_t points =
+        min_u64(CURVE_POINTS_MIN + REPORT_POINTS / (runs * len + 1), CURVE_POINTS_MAX);
+    for (size_t i = 0, curves = 0; i < len && curves < RUN_CURVES_MAX; i++) {
+        const char *metric = json_text(json_array_get(metrics, i), "key");
+        if (!str_starts(str_from(metric), STR_LIT("system/"))) {
+            AUTO_FREE char *key = mem_printf("curve %s %s", run, metric);
+            json_t *args = json_object_with("runs", run);
+            json_put_str(args, "key", metric);
+            json_put_i64(args, "points", (int64_t)points);
+            add_response(report, key, "run_curves", args);
+            curves++;
+        }
+    }
+}
+
+static void add_charts(struct page_data *report)
+{
+    json_t *args = json_copy(report->args);
+    json_object_del(args, "sweep");
+    json_put_str(args, "of", report->sweep);
+    json_put_i64(args, "limit", DETAILS_MAX);
+    const json_t *runs =
+        json_object_get(add_response(report, "chart-runs", "chart_runs", args), "runs");
+    for (size_t i = 0; i < json_array_size(runs); i++) {
+        add_curves(report, json_text(json_array_get(runs, i), "run_id"),
+                   json_array_size(runs));
+    }
 }
 
 static void add_end_of_output(struct page_data *report, const char *run, int64_t bytes)
@@ -157,8 +184,6 @@ add_details(struct page_data *report, const json_t *trial, int64_t output_bytes)
         add_response(report, page, "show", json_object_with("ref", name));
     add_end_of_output(report, run, output_bytes);
     add_response(report, setup, "setup", json_object_with("run", run));
-    AUTO_FREE char *latest = mem_printf("%s/metrics", page);
-    add_response(report, latest, "metrics", json_object_with("run", name));
     AUTO_FREE char *history = mem_printf("%s/history", page);
     add_response(report, history, "history", json_object_with("ref", name));
     AUTO_FREE char *below =
@@ -172,22 +197,7 @@ add_details(struct page_data *report, const json_t *trial, int64_t output_bytes)
         AUTO_FREE char *summary = mem_printf("sweeps/%s/summary", run);
         add_response(report, summary, "summary", json_object_with("sweep", run));
     }
-    const char *metric = NULL;
-    const json_t *value = NULL;
-    /* It is not changed. NOLINTNEXTLINE(performance-no-int-to-ptr) */
-    json_t *metrics = (json_t *)(uintptr_t)json_object_get(details, "metrics");
-    size_t curves = 0;
-    uint64_t all = min_u64(json_array_size(report->trials), DETAILS_MAX)
-                   * json_object_size(metrics);
-    uint64_t points =
-        min_u64(CURVE_POINTS_MIN + REPORT_POINTS / (all + 1), CURVE_POINTS_MAX);
-    json_object_foreach(metrics, metric, value)
-    {
-        if (strncmp(metric, "system/", strlen("system/")) != 0
-            && curves++ < RUN_CURVES_MAX) {
-            add_curve(report, run, metric, points);
-        }
-    }
+    add_curves(report, run, min_u64(json_array_size(report->trials), DETAILS_MAX));
 }
 
 /* Appends the trials with these numbers, each with its last log line. */
@@ -281,8 +291,12 @@ static enum err_code read_report(struct page_data *report, struct err *err)
     static const char *const parts[] = { "best", "results", "columns", "failures",
                                          "findings" };
     enum err_code code = read_subject(report, err);
-    if (code != ERR_OK || report->is_matrix) {
+    if (code != ERR_OK) {
         return code;
+    }
+    add_charts(report);
+    if (report->is_matrix) {
+        return ERR_OK;
     }
     for (size_t i = 0; i < ARRAY_LEN(parts); i++) {
         add_part(report, parts[i], NULL);

@@ -15,7 +15,7 @@ static const struct http_header policy[] = {
     { "Content-Security-Policy",
       "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
       "img-src 'self' data: blob:; connect-src 'self'; base-uri 'none'; "
-      "form-action 'none'; frame-ancestors 'none'" },
+      "form-action 'none'; frame-src 'self'; frame-ancestors 'none'" },
     { "X-Content-Type-Options", "nosniff" },
     { "Referrer-Policy", "no-referrer" },
     { "Cache-Control", "no-cache" },
@@ -48,6 +48,35 @@ static const struct file {
 static const char missing[] =
     "<!doctype html><title>winnow</title><p>This winnow was built without its web "
     "page. Rebuild it without WINNOW_WEB=OFF, or install a release package.";
+
+/* Shows the HTML artifact that the page posts to it. The sandbox gives it an origin of
+ * its own, and the policy allows no request. A document can always navigate itself, so
+ * the artifact goes into a second frame, whose navigation this policy forbids. */
+#define FRAME_PATH "/assets/frame.html"
+static const char frame[] =
+    "<!doctype html><html lang=\"en\"><title>artifact</title>"
+    "<style>html,body,iframe{display:block;width:100%;height:100%;margin:0;border:0}"
+    "</style><iframe title=\"content\" sandbox=\"allow-scripts\"></iframe><script>"
+    "onmessage=e=>{if(e.source===parent)document.querySelector('iframe').srcdoc=e.data}"
+    "</script>";
+
+static void answer_frame(struct http_thread *http, const struct http_request *request)
+{
+    static const struct http_header header = {
+        "Content-Security-Policy",
+        "sandbox allow-scripts; default-src 'none'; "
+        "script-src 'unsafe-inline' 'unsafe-eval' data: blob:; "
+        "style-src 'unsafe-inline' data:; img-src data: blob:; font-src data:; "
+        "media-src data: blob:; base-uri 'none'; form-action 'none'; "
+        "frame-ancestors 'self'"
+    };
+    struct http_answer answer = { .type = files[0].type,
+                                  .headers = &header,
+                                  .headers_len = 1,
+                                  .body = mem_strdup(frame),
+                                  .body_len = sizeof frame - 1 };
+    http_answer(http->server, http_request_id(request), &answer);
+}
 
 static const struct file *find(const char *path)
 {
@@ -85,7 +114,8 @@ static bool is_bare(const char *path)
 
 bool page_has_route(const char *method, const char *path)
 {
-    return strcmp(method, "GET") == 0 && (is_bare(path) || find(path) != NULL);
+    return strcmp(method, "GET") == 0
+           && (is_bare(path) || find(path) != NULL || strcmp(path, FRAME_PATH) == 0);
 }
 
 bool page_is_asked(const struct http_request *request)
@@ -106,6 +136,10 @@ void page_answer(struct http_thread *http, struct http_request *request)
 {
     if (is_bare(http_request_path(request))) {
         add_slash(http, request);
+        return;
+    }
+    if (strcmp(http_request_path(request), FRAME_PATH) == 0) {
+        answer_frame(http, request);
         return;
     }
     const struct file *file = find(http_request_path(request));

@@ -163,3 +163,8 @@ export function bytes(size: number | undefined): string {
   }
   return size === undefined ? "" : `${Number(number.toPrecision(3))} ${SIZES[unit] ?? ""}`;
 }
+
+const NATURAL = new Intl.Collator("en", { numeric: true });
+
+/** Orders names as people do: acc_2 comes before acc_10. */
+export const byName = (a: string, b: string): number => NATURAL.compare(a, b);

@@ -10,6 +10,7 @@ import { watchScrolling } from "./scroll_history";
 import { me, watchIdentity } from "./session";
 import { Navigation } from "./ui";
 import { Agents } from "./views/agents";
+import { ExperimentCharts } from "./views/charts";
 import { CompareView } from "./views/compare";
 import { Experiments } from "./views/experiments";
 import { LoggedModels, LoggedModelView } from "./views/logged_models";
@@ -34,6 +35,9 @@ function experimentRoute([ids, page, model]: string[]): Route {
   }
   if (page === "models") {
     return model === undefined ? [LoggedModels, [ids]] : [LoggedModelView, [model]];
+  }
+  if (page === "charts") {
+    return [ExperimentCharts, [ids]];
   }
   return LLM_PAGES.includes(page) ? [Unsupported, [ids, page]] : [UnknownAddress, []];
 }

@@ -126,6 +126,10 @@ export interface FoldMean {
 export interface RunDetails extends FoldMean {
   run_id: string;
   name?: string;
+  kind?: string;
+  lifecycle_stage?: string;
+  /** The metric by which a trial is ranked. */
+  objective?: string;
   number?: number;
   /** Only of a repeat of a trial. */
   repeat?: number;

@@ -1,73 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// The images of runs side by side: artifacts by path, and those of `mlflow.log_image` by key and
-// step.
+// The images of runs side by side, with one slider for each series.
 import type { JSX } from "preact";
-import { choose, field, linkTo } from "../address";
+import { linkTo } from "../address";
 import { contains } from "../experiments/search";
 import { Failure } from "../failure";
-import { useLoad } from "../load";
-import { ArtifactImage, findImages, listArtifacts } from "../run/images";
+import { ArtifactImage, findImages, listArtifacts, stepSlider } from "../files/images";
+import { imageAt, seriesOf } from "../files/series";
+import type { Series } from "../files/series";
+import { usePolled } from "../load";
 import { Card, seriesColor, Swatch, useListing } from "../ui";
 import type { ComparedRun } from "./runs";
 
 const SERIES_SHOWN = 4;
-/** images/KEY%step%3%timestamp%1700000000000%UUID.png; newer clients write + for %. */
-const LOGGED = /^images\/(.+)[%+]step[%+](-?\d+)[%+]timestamp[%+](\d+)[%+]/s;
-
-interface Image {
-  run: string;
-  path: string;
-  /** undefined for an ordinary artifact. */
-  step: number | undefined;
-  timestamp: number;
-}
-
-interface Series {
-  /** A path or a key. */
-  name: string;
-  images: Image[];
-}
+const LIVE_MS = 10_000;
 
 async function loadSeries(runs: string[], signal: AbortSignal): Promise<Series[]> {
-  const series = new Map<string, Series>();
-  const found = await Promise.all(runs.map(async (run) =>
-    ({ run, paths: await findImages(run, await listArtifacts(run, "", signal), signal) })));
-  for (const { run, paths } of found) {
-    for (const path of paths) {
-      const [, key, step, timestamp] = LOGGED.exec(path) ?? [];
-      // The clients replace the slashes of a key, with # or, in newer versions, with ~.
-      const name = key?.replace(/[#~]/g, "/") ?? path;
-      const id = `${key === undefined ? "path" : "key"} ${name}`;
-      const { images } = series.get(id) ?? { images: [] as Image[] };
-      images.push({ run, path, step: step === undefined ? undefined : Number(step),
-        timestamp: Number(timestamp ?? 0) });
-      series.set(id, { name, images });
-    }
-  }
-  const owners = ({ images }: Series): number => new Set(images.map(({ run }) => run)).size;
-  return [...series.values()].sort((a, b) => owners(b) - owners(a));
+  return seriesOf(await Promise.all(runs.map(async (run) =>
+    ({ run, paths: await findImages(run, await listArtifacts(run, "", signal), signal) }))));
 }
 
 function SideBySide({ series, runs }: { series: Series; runs: ComparedRun[] }): JSX.Element {
-  const { name, images } = series;
-  const steps = [...new Set(images.map(({ step }) => step))].filter((step) => step !== undefined)
-    .sort((a, b) => a - b);
-  const step = steps.find((one) => String(one) === field("step." + name)) ?? steps.at(-1);
-  const latest = images.filter((image) => image.step === step)
-    .sort((a, b) => b.timestamp - a.timestamp);
+  const [step, slider] = stepSlider(series);
   return (
-    <section class="image-series" aria-label={name}>
-      <div class="toolbar">
-        <h3>{name}</h3>
-        {step === undefined ? null : (
-          <label><input type="range" min={0} max={steps.length - 1} value={steps.indexOf(step)}
-            aria-label={`step of ${name}`} aria-valuetext={String(step)} onInput={(event) => {
-              choose({ ["step." + name]: String(steps[event.currentTarget.valueAsNumber]) });
-            }} /> step {step}</label>
-        )}
-      </div>
+    <section class="image-series" aria-label={series.name}>
+      <div class="toolbar"><h3>{series.name}</h3>{slider}</div>
       <div class="images">{runs.map(({ run_id: run, label, reference }, i) => {
-        const path = latest.find((image) => image.run === run)?.path;
+        const path = imageAt(series, run, step)?.path;
         return (
           <figure key={reference}>
             <figcaption><Swatch color={seriesColor(i)} />{label}</figcaption>
@@ -82,10 +40,11 @@ function SideBySide({ series, runs }: { series: Series; runs: ComparedRun[] }): 
   );
 }
 
-export function ComparedImages({ runs, search }: { runs: ComparedRun[]; search: string }):
-JSX.Element | null {
+export function ComparedImages({ runs, search, live }:
+{ runs: ComparedRun[]; search: string; live: boolean }): JSX.Element | null {
   const ids = runs.map((run) => run.run_id);
-  const { data = [], error } = useLoad((signal) => loadSeries(ids, signal), [ids.join()]);
+  const { data = [], error } = usePolled((signal) => loadSeries(ids, signal), [ids.join()],
+    live ? LIVE_MS : 0);
   const found = data.filter(({ name }) => contains(name, search));
   const { shown, footer } = useListing(found, ({ name }) => name, "images", SERIES_SHOWN);
   return found.length === 0 && error === undefined ? null : (

@@ -18,7 +18,6 @@ export interface ComparedRun extends RunDetails {
   /** By part, then by name; see docs/reference/http.md. */
   setup: Partial<Record<string, Record<string, string>>>;
   experiment_id?: string;
-  lifecycle_stage?: string;
 }
 
 export interface Comparison {

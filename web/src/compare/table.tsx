@@ -4,13 +4,15 @@ import type { ComponentChildren, JSX } from "preact";
 import { linkTo } from "../address";
 import { own } from "../experiments/keys";
 import { contains } from "../experiments/search";
-import { apart, exact, span, time } from "../format";
+import { apart, byName, exact, span, time } from "../format";
 import { readingOf } from "../run/metrics";
 import { Scroll } from "../scroll";
 import { seriesColor, StateBadge, stateOf, Swatch, useListing, Value } from "../ui";
 import type { ComparedRun } from "./runs";
 
 const ROWS = 100;
+/** Parameters come after the metrics, and should not be far away. */
+const METRIC_ROWS = 12;
 /** The head of the table shows these already. */
 const SHOWN_TAGS = new Set(["mlflow.runName", "mlflow.parentRunId", "winnow.state"]);
 
@@ -59,14 +61,16 @@ interface SectionProps extends Pick<TableProps, "search" | "all"> {
   title: string;
   columns: Columns;
   format?: (values: unknown[]) => string[];
+  /** Shown at first. */
+  rows?: number;
 }
 
-export function Section({ columns, search, all, title, format = apart }: SectionProps):
-JSX.Element | null {
+export function Section(props: SectionProps): JSX.Element | null {
+  const { columns, search, all, title, format = apart } = props;
   const rows = rowsOf(columns, format).filter(({ name }) => contains(name, search));
   const different = rows.filter(differs);
   const { shown, footer } = useListing(all ? rows : different, ({ name }) => name,
-    title.toLowerCase(), ROWS);
+    title.toLowerCase(), props.rows ?? ROWS);
   return rows.length === 0 ? null : (
     <tbody>
       <tr class="section"><th scope="rowgroup" colSpan={columns.length + 1}>{title}{" "}
@@ -112,7 +116,7 @@ function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
 export function Table({ runs, linkOf, without, label, children }: TableProps &
 { label: string; children: ComponentChildren }): JSX.Element {
   return (
-    <Scroll label={label}><table class="rows comparison"
+    <Scroll low label={label}><table class="rows comparison"
       style={{ "--columns": runs.length + 1 }}>
       <thead><tr><td />{runs.map((run, i) => (
         <th key={run.reference} scope="col" class="words">
@@ -132,12 +136,14 @@ export function ComparisonTable(props: TableProps): JSX.Element {
     Object.entries(run.tags ?? {}).filter(([name]) => !SHOWN_TAGS.has(name))));
   const measured = new Set(runs.flatMap((run) => Object.keys(run.metrics ?? {})
     .filter((name) => run.repeated_params?.includes(name) !== true)));
-  const metrics = runs.map((run) => Object.fromEntries(
-    Object.entries(run.metrics ?? {}).filter(([name]) => measured.has(name))));
+  const isObjective = (name: string): number => Number(runs.some((run) => run.objective === name));
+  const names = [...measured].sort((a, b) => isObjective(b) - isObjective(a) || byName(a, b));
+  const metrics = runs.map((run) =>
+    Object.fromEntries(names.map((name) => [name, own(run.metrics, name)])));
   return (
     <Table {...props} label="comparison">
       <Overview runs={runs} />
-      <Section {...props} title="Metrics" columns={metrics} />
+      <Section {...props} title="Metrics" columns={metrics} rows={METRIC_ROWS} />
       <Section {...props} title="Parameters" columns={runs.map(({ params }) => params)} />
       {runs.some(({ setup }) => setup.arguments === undefined) ? null
         : SETUP_PARTS.map(([part, title]) => (

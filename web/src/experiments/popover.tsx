@@ -5,11 +5,13 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 
 interface Props {
   label: string;
+  /** On the button, instead of the label. */
+  text?: string;
   disabled?: boolean;
   children: (close: () => void) => ComponentChildren;
 }
 
-export function Popover({ label, disabled = false, children }: Props): JSX.Element {
+export function Popover({ label, text = label, disabled = false, children }: Props): JSX.Element {
   const [open, setOpen] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const panel = useRef<HTMLDivElement>(null);
@@ -42,9 +44,9 @@ export function Popover({ label, disabled = false, children }: Props): JSX.Eleme
       }
     }}>
       <button ref={button} aria-expanded={open} aria-haspopup="dialog" disabled={disabled}
-        title={label} onClick={() => {
+        title={label} aria-label={label} onClick={() => {
           setOpen(!open);
-        }}>{label}</button>
+        }}>{text}</button>
       {!open ? null
         : <div class="popup" ref={panel} role="dialog" aria-label={label}>{children(close)}</div>}
     </div>

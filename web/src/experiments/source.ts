@@ -88,7 +88,7 @@ export async function fetchRows(query: Query, owner: Row | undefined, range: Ran
 }
 
 /** The most rows that the server returns in one response. */
-const RESPONSE_ROWS_MAX = 1000;
+export const RESPONSE_ROWS_MAX = 1000;
 
 /** As `fetchRows` for a range of any length, without parameters, metrics and tags. */
 export async function fetchBareRows(query: Query, owner: Row | undefined,

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { choose, linkTo, linkWith } from "../address";
 import { useAnswer } from "../answer";
 import { count } from "../format";
+import { Save } from "../save";
 import type { RunDetails } from "../types";
 import { Card, Empty, Loading } from "../ui";
 import { BulkBar } from "./bulk";
@@ -14,6 +15,7 @@ import { RunFilter } from "./filter";
 import { HowToLog } from "./getting_started";
 import { Grid } from "./grid";
 import { Segments, Toggle } from "./controls";
+import { saveRuns } from "./save";
 import { useSelection } from "./selection";
 import type { Query } from "./source";
 import { useTree } from "./tree";
@@ -104,6 +106,7 @@ export function RunTable({ query, keyScope, columns, experiments }: Props): JSX.
         <Segments label="lifecycle" name="view" value={scope.view ?? ""}
           choices={[["active", "Active"], ["deleted", "Deleted"]]} />
         <Toggle name="internal" label="Internal sweeps" />
+        <Save choices={[["CSV", () => saveRuns(query)]]} />
       </div>
       <BulkBar selection={selection} deleted={scope.view === "deleted"} onChange={tree.reload}
         experiments={scope.experiments?.split(",") ?? []} />

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
 import { useAnswer } from "../answer";
 import { own } from "../experiments/keys";
-import { apart, spread } from "../format";
+import { apart, byName, spread } from "../format";
 import { Scroll } from "../scroll";
 import type { RunDetails } from "../types";
 import { Card, useListing, Value } from "../ui";
@@ -30,7 +30,8 @@ export function useMetrics(run: RunDetails, live: boolean): Metric[] | undefined
     const all = data ?? (error === undefined ? undefined
       : Object.entries(run.metrics ?? {}).map(([key, value]) => ({ key, value })));
     return all?.filter(({ key }) => run.repeated_params?.includes(key) !== true)
-      .toSorted((a, b) => Number(SYSTEM.test(a.key)) - Number(SYSTEM.test(b.key)));
+      .toSorted((a, b) => Number(SYSTEM.test(a.key)) - Number(SYSTEM.test(b.key)) ||
+        Number(b.key === run.objective) - Number(a.key === run.objective) || byName(a.key, b.key));
   }, [data, error, run]);
 }
 

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page of a matrix: its table, and its cells.
+// The page of a matrix: its table, its charts and its cells.
 import type { JSX } from "preact";
 import { linkTo } from "../address";
 import { useAnswer, useChanges } from "../answer";
+import { SubjectCharts } from "../charts/sources";
 import { Failure } from "../failure";
 import { digits } from "../format";
 import { Scroll } from "../scroll";
 import type { Sweep } from "../types";
 import { Card, StateBadge, stateOf, useListing } from "../ui";
 import { Results } from "./results";
-import { useVersions } from "./subject";
+import { requestedObjective, useVersions } from "./subject";
 import type { Subject } from "./subject";
 
 const ROWS = 25;
@@ -37,6 +38,7 @@ export function Matrix({ subject }: { subject: Subject }): JSX.Element {
   const { shown, search, footer } = useListing(data, ({ name }) => name, "cells", ROWS);
   return (
     <Results subject={subject} step={step} filter="" params={[]}>
+      <SubjectCharts of={subject.id} fields={requestedObjective()} live={subject.live} />
       <Card flush title="Cells" actions={search}>
         {error === undefined ? null : <Failure error={error} />}
         <Scroll label="list of cells"><table class="rows">

@@ -9,5 +9,5 @@ export { Legend, Swatch } from "./legend";
 export type { LegendItem } from "./legend";
 export { useListing } from "./listing";
 export { Navigation } from "./navigation";
-export { seriesColor, useDarkMode } from "./theme";
+export { SERIES, seriesColor, useDarkMode } from "./theme";
 export { Value } from "./value";

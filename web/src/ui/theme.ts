@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 
 /** The number of --series-N in theme.css. */
-const SERIES = 8;
+export const SERIES = 8;
 
 const query = matchMedia("(prefers-color-scheme: dark)");
 const dark = signal(query.matches);

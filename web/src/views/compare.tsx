@@ -2,34 +2,22 @@
 // Compares any runs: their values side by side, their curves overlaid, and their images.
 import type { JSX } from "preact";
 import { address, choose, field, itemsOf, linkTo, linkWith } from "../address";
-import { get } from "../api";
+import { RunCharts } from "../charts/sources";
 import { AddRun } from "../compare/add";
 import { ComparedImages } from "../compare/images";
 import { ComparedParents } from "../compare/parents";
 import { COMPARED_MAX, loadComparison } from "../compare/runs";
 import type { ComparedRun, Comparison } from "../compare/runs";
 import { ComparisonTable } from "../compare/table";
-import { contains, Search } from "../experiments/search";
+import { Search } from "../experiments/search";
 import { count } from "../format";
-import { useLoad } from "../load";
-import { Curves } from "../run/curves";
-import type { Metric } from "../run/metrics";
-import { Card, Empty, Loading, PageHeader } from "../ui";
+import { usePolled } from "../load";
+import { Card, Empty, Loading, PageHeader, stateOf } from "../ui";
 
-/** The metrics that have several points in some run. A report does not count them. */
-async function curveNames(runs: ComparedRun[], signal: AbortSignal): Promise<string[]> {
-  const lists = await Promise.all(runs.map((run) =>
-    get<Metric[]>(`runs/${run.run_id}/metrics`, {}, signal).then(
-      (metrics) => metrics.filter((metric) => metric.count !== 1).map(({ key }) => key),
-      () => Object.keys(run.metrics ?? {}))));
-  return [...new Set(lists.flat())];
-}
+const LIVE_MS = 3000;
 
-function ComparedCurves({ runs, search }: { runs: ComparedRun[]; search: string }): JSX.Element {
-  const { data = [] } = useLoad((signal) => curveNames(runs, signal), [runs]);
-  return <Curves runs={runs} metrics={data.filter((name) => contains(name, search))}
-    live={runs.some(({ state, status }) => state === "running" || status === "RUNNING")} />;
-}
+const isLive = ({ runs }: Pick<Comparison, "runs">): boolean =>
+  runs.some((run) => ["running", "queued", "waiting"].includes(stateOf(run)));
 
 function Notices({ given, failures }: { given: number; failures: Comparison["failures"] }):
 JSX.Element {
@@ -47,8 +35,9 @@ JSX.Element {
 /** The runs are in the field `runs`, or `path` has a sweep and the numbers of its trials. */
 export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] }): JSX.Element {
   const references = itemsOf(sweep === undefined ? field("runs") : numbers);
-  const { data } = useLoad((signal) =>
-    loadComparison(sweep, references.slice(0, COMPARED_MAX), signal), [references.join()]);
+  const { data } = usePolled((signal) =>
+    loadComparison(sweep, references.slice(0, COMPARED_MAX), signal), [references.join()],
+  (last) => (isLive(last) ? LIVE_MS : 0));
   const { runs = [], failures = [] } = data ?? {};
   const search = field("search");
   const all = field("all") === "1" || runs.length === 1;
@@ -61,6 +50,7 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
   const linkOf = (run: ComparedRun): string =>
     linkTo(sweep === undefined ? ["runs", run.run_id] : ["sweeps", sweep, run.reference]);
   const table = { runs, search, all, linkOf, without };
+  const live = isLive({ runs });
   const ids = runs.map((run) => run.run_id);
   return (
     <>
@@ -86,8 +76,8 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
           <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}>
             <ComparisonTable {...table} />
           </Card>
-          <ComparedCurves runs={runs} search={search} />
-          {served ? <ComparedImages runs={runs} search={search} /> : null}
+          <RunCharts runs={runs} live={live} />
+          {served ? <ComparedImages {...{ runs, search, live }} /> : null}
         </>
       )}
     </>

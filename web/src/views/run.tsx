@@ -5,17 +5,17 @@ import { useEffect, useState } from "preact/hooks";
 import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { ApiError } from "../api";
+import { RunCharts } from "../charts/sources";
 import { Failure } from "../failure";
+import { Images, listArtifacts } from "../files/images";
+import { Files } from "../files/list";
 import { Lineage } from "../lineage/trees";
 import { WorkflowGraph } from "../lineage/workflow";
-import { useLoad } from "../load";
+import { useLoad, usePolled } from "../load";
 import { Attempts } from "../run/attempts";
 import { Children, useChildren } from "../run/children";
-import { Curves } from "../run/curves";
-import { Files } from "../run/files";
 import { Header } from "../run/header";
 import type { Position } from "../run/header";
-import { Images, listArtifacts } from "../run/images";
 import { Datasets, RunModels } from "../run/lineage";
 import { Metrics, useMetrics } from "../run/metrics";
 import { Notes, Tags } from "../run/notes";
@@ -75,7 +75,8 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const { data: history } = useAnswer<History>(
     trial === undefined ? undefined : `${trial}/history`, {}, live ? LIVE_MS : 0, state);
   const { data: tracked } = useLoad((signal) => getRun(id, signal), [id, state, version]);
-  const { data: files } = useLoad((signal) => listArtifacts(id, "", signal), [id, state]);
+  const { data: files } = usePolled((signal) => listArtifacts(id, "", signal), [id, state],
+    live ? ENDED_MS : 0);
   const metrics = useMetrics(run, live);
   const family = useChildren(id, live);
   const { data: parent } = useAnswer<RunDetails>(
@@ -99,8 +100,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       <div class="grid"><Params run={run} sweep={sweep} />
         <Metrics run={run} metrics={metrics ?? []} /></div>
       {isFold ? <Configuration parent={parent} /> : null}
-      <Curves runs={[{ run_id: id, label: run.name ?? "" }]} live={state === "running"}
-        metrics={(metrics ?? []).filter(({ count }) => count !== 1).map(({ key }) => key)} />
+      <RunCharts runs={[run]} live={live} />
       {!hasChildren ? null
         : <Children {...family} title={run.repeated === true ? "Runs" : "Child runs"} />}
       <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The runs of one or several experiments.
 import type { JSX } from "preact";
-import { field, itemsOf, linkTo } from "../address";
+import { address, field, itemsOf, linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { COLUMNS_MAX, defaultsOf, useChosenColumns } from "../experiments/chosen_columns";
 import { isKey, parseOrder } from "../experiments/keys";
@@ -45,6 +45,9 @@ function Header({ ids, found }: { ids: string[]; found: Experiment[] }): JSX.Ele
       actions={only === undefined || only.lifecycle_stage === "deleted" ? undefined : (
         <>
           <a class="button" href={linkTo(["experiments", only.id, "models"])}>Logged models</a>
+          <a class="button" href={linkTo(["experiments", only.id, "charts"], Object.fromEntries(
+            [...address.value.fields].filter(([name]) => ["filter", "parent"].includes(name))))}>
+            Charts</a>
           {parent === ""
             ? <a class="button primary" href={analysisLink(only)}>Analyze experiment</a>
             : <a class="button primary" href={linkTo(["sweeps", parent])}>Analyze these runs</a>}

@@ -2,6 +2,7 @@
 // The plots of the sweep page, in tabs. Only those of the open tab request and draw anything.
 import type { JSX, TargetedKeyboardEvent } from "preact";
 import { address, choose } from "../../address";
+import { SubjectCharts } from "../../charts/sources";
 import { PLOT_HEIGHT } from "../../plots/plot";
 import { Card, Empty, Loading, useDarkMode } from "../../ui";
 import type { Column } from "../columns";
@@ -18,8 +19,8 @@ import { Timeline } from "./timeline";
 import type { PlotData } from "./trials";
 
 /** The value of the field `plot`, and the label. */
-const TABS = [["", "Overview"], ["curves", "Learning curves"], ["parameters", "Parameters"],
-  ["timeline", "Timeline"], ["table", "Table"]] as const;
+const TABS = [["", "Overview"], ["charts", "Charts"], ["curves", "Learning curves"],
+  ["parameters", "Parameters"], ["timeline", "Timeline"], ["table", "Table"]] as const;
 
 function openTab(): number {
   return Math.max(0, TABS.findIndex(([name]) => name === address.value.fields.get("plot")));
@@ -99,8 +100,10 @@ export function Plots({ data, ...props }: Props): JSX.Element {
   const parallel = useComputed<Axes>(props, isOverview ? "parallel" : "");
   return (
     <div class="plots grid" id="plots" role="tabpanel" aria-labelledby={`plot-tab-${openTab()}`}>
-      {data === undefined ? PLACEHOLDER
-        : <OpenPlots key={dark} {...{ ...props, data, history, parallel }} />}
+      {TABS[openTab()]?.[0] === "charts" ? <SubjectCharts of={props.subject.id} live={props.live}
+        fields={{ ...props.subject.objective, filter: props.filter }} />
+        : data === undefined ? PLACEHOLDER
+          : <OpenPlots key={dark} {...{ ...props, data, history, parallel }} />}
     </div>
   );
 }

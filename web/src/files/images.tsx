@@ -2,9 +2,13 @@
 // The images among a run's artifacts.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { choose, field } from "../address";
 import { getFile, getTracking } from "../api";
+import { byName } from "../format";
 import { useLoad } from "../load";
 import { Card, Loading, useListing } from "../ui";
+import { imageAt, seriesOf, stepsOf } from "./series";
+import type { Series } from "./series";
 
 export interface Artifact {
   path: string;
@@ -24,8 +28,9 @@ const SHOWN = 8;
 export async function listArtifacts(run: string, path: string,
                                     signal: AbortSignal): Promise<Artifact[]> {
   const fields: [string, string][] = path === "" ? [] : [["path", path]];
-  return (await getTracking<{ files?: Artifact[] }>("artifacts/list",
-    [["run_id", run], ...fields], signal)).files ?? [];
+  const { files = [] } = await getTracking<{ files?: Artifact[] }>("artifacts/list",
+    [["run_id", run], ...fields], signal);
+  return files.sort((a, b) => byName(a.path, b.path));
 }
 
 /** The paths of the images in `top` and below, breadth first. */
@@ -66,20 +71,41 @@ export function ArtifactImage({ run, path }: { run: string; path: string }): JSX
     : data === undefined ? <Loading /> : <img class="preview" src={data} alt={path} />;
 }
 
+/** The step that the URL has for a series, or else its last, and the slider that chooses it. */
+export function stepSlider(series: Series): [number | undefined, JSX.Element | null] {
+  const { name } = series;
+  const steps = stepsOf(series);
+  const step = steps.find((one) => String(one) === field("step." + name)) ?? steps.at(-1);
+  return [step, step === undefined ? null : (
+    <label class="step"><input type="range" min={0} max={steps.length - 1}
+      value={steps.indexOf(step)} aria-label={`step of ${name}`} aria-valuetext={String(step)}
+      onInput={(event) => {
+        choose({ ["step." + name]: String(steps[event.currentTarget.valueAsNumber]) });
+      }} /> {name.includes("#") ? "#" : "step "}{step}</label>
+  )];
+}
+
+function Figure({ run, series }: { run: string; series: Series }): JSX.Element {
+  const [enlarged, setEnlarged] = useState(false);
+  const [step, slider] = stepSlider(series);
+  return (
+    <figure class={enlarged ? "enlarged" : ""}>
+      <button aria-expanded={enlarged} aria-label={`enlarge ${series.name}`} onClick={() => {
+        setEnlarged(!enlarged);
+      }}><ArtifactImage run={run} path={imageAt(series, run, step)?.path ?? ""} /></button>
+      <figcaption>{series.name}{slider}</figcaption>
+    </figure>
+  );
+}
+
 export function Images({ run, files }: { run: string; files: Artifact[] }): JSX.Element | null {
-  const { data: paths = [] } = useLoad((signal) => findImages(run, files, signal), [run, files]);
-  const { shown, search, footer } = useListing(paths, (path) => path, "images", SHOWN);
-  const [enlarged, setEnlarged] = useState<string>();
-  return paths.length === 0 ? null : (
-    <Card title="Images" note={paths.length} actions={search}>
-      <div class="gallery">{shown.map((path) => (
-        <figure key={path} class={path === enlarged ? "enlarged" : ""}>
-          <button aria-expanded={path === enlarged} aria-label={`enlarge ${path}`} onClick={() => {
-            setEnlarged(path === enlarged ? undefined : path);
-          }}><ArtifactImage run={run} path={path} /></button>
-          <figcaption>{path}</figcaption>
-        </figure>
-      ))}</div>
+  const { data: all = [] } = useLoad(async (signal) =>
+    seriesOf([{ run, paths: await findImages(run, files, signal) }]), [run, files]);
+  const { shown, search, footer } = useListing(all, ({ name }) => name, "images", SHOWN);
+  return all.length === 0 ? null : (
+    <Card title="Images" note={all.flatMap(({ images }) => images).length} actions={search}>
+      <div class="gallery">
+        {shown.map((series) => <Figure key={series.name} {...{ run, series }} />)}</div>
       {footer}
     </Card>
   );

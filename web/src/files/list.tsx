@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A run's artifacts, with previews of images and text.
+// A run's artifacts, as a tree in which each file opens.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { address } from "../address";
@@ -10,28 +10,15 @@ import { bytes } from "../format";
 import { useLoad } from "../load";
 import { download, Save as SaveAs } from "../save";
 import { Card, Loading, useListing } from "../ui";
-import { ArtifactImage, IMAGE, listArtifacts } from "./images";
+import { listArtifacts } from "./images";
 import type { Artifact } from "./images";
+import { Preview } from "./preview";
 
-const TEXT_MAX = 200_000;
 const ROWS = 100;
 
 interface FileProps {
   run: string;
   file: Artifact;
-}
-
-function Text({ run, file }: FileProps): JSX.Element {
-  const { path, file_size: size = 1 } = file;
-  const { data, error } = useLoad(async () =>
-    (size === 0 ? "" : await (await getFile(run, path, TEXT_MAX)).text()), [run, path]);
-  if (data === undefined) {
-    return error === undefined ? <Loading /> : <Failure error={error} />;
-  }
-  return data.includes("\0") || data === ""
-    ? <p class="quiet">{data === "" ? "The file is empty." : "Binary file; save it to open it."}</p>
-    : <><pre class="output" tabIndex={0} aria-label={path}>{data}</pre>
-        {size > TEXT_MAX ? <p class="quiet">The first {bytes(TEXT_MAX)} are shown.</p> : null}</>;
 }
 
 /** A click that saves the file. With a token the browser cannot ask for it by itself. */
@@ -92,8 +79,7 @@ function Entry({ run, file }: FileProps): JSX.Element {
           <span class="quiet number">{bytes(file.file_size)}</span><Save {...{ run, file }} /></>}
       </div>
       {!open ? null : file.is_dir ? <Directory {...{ run, file }} />
-        : IMAGE.test(file.path) ? <ArtifactImage run={run} path={file.path} />
-        : <Text {...{ run, file }} />}
+        : <Preview {...{ run, file }} />}
     </li>
   );
 }
