@@ -32,11 +32,13 @@ function Result({ line: { runs } }: { line: Line }): JSX.Element {
   const values = runs.flatMap(({ value }) => value ?? []);
   const outcome = runs[0]?.outcome ?? "";
   const state = own(OUTCOMES, outcome) ?? outcome;
+  const remark = [runs.length > 1 ? count(runs.length, "run") : "", state].filter(Boolean)
+    .join(", ");
   return (
     <span class="quiet">
       {values.length === 0 ? null : <strong class="value" title={exact(meanOf(values))}>
         {spread(meanOf(values), values.length > 1 ? deviationOf(values) : undefined)}{" "}</strong>}
-      {[runs.length > 1 ? count(runs.length, "run") : "", state].filter(Boolean).join(", ")}
+      {remark === "" || values.length === 0 ? remark : `(${remark})`}
     </span>
   );
 }

@@ -62,7 +62,8 @@ function Section({ title, metrics, shared, startsOpen, whole }: SectionProps): J
   const all = whole || namesIn("more").includes(title);
   const shown = metrics.slice(0, all ? CHARTS_MAX : CHARTS_FIRST);
   return (
-    <div class="chart-section" role="group" aria-label={title}>
+    <div class="chart-section" role="group" aria-label={title}
+      style={{ "--charts": open ? shown.length : CHARTS_FIRST }}>
       <button class="plain" aria-expanded={open} onClick={() => {
         toggleName(toggled, title);
       }}>{title} <span class="quiet">{metrics.length}</span></button>
@@ -96,8 +97,9 @@ export function Sections({ metrics, objective, shared }: Props): JSX.Element {
     return <Grid metrics={[...first, ...sections.flatMap(([, some]) => some)]} shared={shared} />;
   }
   return (
-    <>
-      {first.length === 0 ? null : <Grid metrics={first} shared={shared} />}
+    <div class="chart-sections">
+      {first.length === 0 ? null : <Section metrics={first} shared={shared} startsOpen whole
+        title={first.every((name) => name === objective) ? "Objective" : "Pinned"} />}
       {sections.slice(0, SECTIONS_MAX).map(([title, some], i) => (
         <Section key={title} {...{ title, shared }} metrics={some} whole={searched}
           startsOpen={searched || (i < SECTIONS_OPEN && (title !== SYSTEM || i === 0))} />
@@ -106,6 +108,6 @@ export function Sections({ metrics, objective, shared }: Props): JSX.Element {
         {SECTIONS_MAX} of {count(sections.length, "section")}; search for the others</p>}
       {found.size > 0 || !searched ? null
         : <p class="more quiet">No metrics match “{search}”. Shorten or clear the search.</p>}
-    </>
+    </div>
   );
 }

@@ -80,6 +80,6 @@ export function RunCharts({ runs, live }: { runs: Chosen[]; live: boolean }): JS
     runs.every((run) => run.repeated_params?.includes(name)));
   return error !== undefined ? <Failure error={error} /> : data === undefined ? null : (
     <Workspace source={data} apart={runs.length === 1} omitted={repeated} order={() =>
-      data.metric !== undefined && <p class="quiet">With their {data.metric}</p>} />
+      data.metric !== undefined && <p class="quiet">Values of {data.metric}</p>} />
   );
 }

@@ -11,8 +11,8 @@ import { seriesColor, StateBadge, stateOf, Swatch, useListing, Value } from "../
 import type { ComparedRun } from "./runs";
 
 const ROWS = 100;
-/** Parameters come after the metrics, and should not be far away. */
-const METRIC_ROWS = 12;
+/** What else differed comes after the metrics, and should not be far away. */
+const METRIC_ROWS = 20;
 /** The head of the table shows these already. */
 const SHOWN_TAGS = new Set(["mlflow.runName", "mlflow.parentRunId", "winnow.state"]);
 
@@ -143,8 +143,8 @@ export function ComparisonTable(props: TableProps): JSX.Element {
   return (
     <Table {...props} label="comparison">
       <Overview runs={runs} />
-      <Section {...props} title="Metrics" columns={metrics} rows={METRIC_ROWS} />
       <Section {...props} title="Parameters" columns={runs.map(({ params }) => params)} />
+      <Section {...props} title="Metrics" columns={metrics} rows={METRIC_ROWS} />
       {runs.some(({ setup }) => setup.arguments === undefined) ? null
         : SETUP_PARTS.map(([part, title]) => (
           <Section {...props} key={part} title={title} format={(values) => values.map(exact)}

@@ -39,8 +39,9 @@ interface Family {
 export function useChildren(run: string, live: boolean): Family | undefined {
   const { data, error } = useAnswer<Child[]>("runs",
     { parent: run, limit: CHILDREN_MAX, first_run: 1 }, live ? 5000 : 0);
+  const logged = data?.filter(({ kind }) => kind !== "trial" && kind !== "repeat") ?? [];
   const { data: summary } = useAnswer<Summary>(
-    (data?.length ?? 0) < 2 ? undefined : `sweeps/${run}/summary`, {}, live ? 5000 : 0);
+    logged.length < 2 ? undefined : `sweeps/${run}/summary`, {}, live ? 5000 : 0);
   return useMemo(() => (data === undefined && error === undefined ? undefined : {
     runs: (data ?? []).filter((child) => child.lifecycle_stage !== "deleted"),
     partial: (data?.length ?? 0) >= CHILDREN_MAX,
