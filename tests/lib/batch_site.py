@@ -320,21 +320,57 @@ def brequeue(site, words):
 
 # ---- Kubernetes ----
 
+def kubernetes_expand(text, variables):
+    """What the kubelet makes of a container's command or variable: `$$` is `$`, `$(NAME)` is
+    the value of a known variable, and all else stays."""
+    return re.sub(r"\$\$|\$\(([^)]*)\)",
+                  lambda found: "$" if found[0] == "$$" else variables.get(found[1], found[0]),
+                  text)
+
+
+def kubectl_create(site, words, answers):
+    given = sys.stdin.read()
+    kind = re.search(r"^kind: (\w+)", given, re.M).group(1)
+    demands = ("runAsNonRoot: true", "allowPrivilegeEscalation: false", "drop: [ALL]",
+               "seccompProfile: {type: RuntimeDefault}")
+    if kind == "Pod" and "create pods" in answers.get("lacks", []):
+        fail('Error from server (Forbidden): cannot create resource "pods"')
+    if kind == "Pod" and answers.get("restricted") and not all(part in given for part in demands):
+        fail('Error from server (Forbidden): violates PodSecurity "restricted:latest"')
+    if "--dry-run=server" not in words:
+        site.add(name=kind, script=given)
+    print("Warning: something about security")
+    print("0b5e1b0c-5a0e-4a51-9b0c-0123456789ab")
+
+
 def kubectl(site, words):
-    """Keeps what is created; what `get` answers is said by the test."""
+    """Keeps what is created. The test's `answers` has the output of `get KIND` and `logs POD`,
+    the current `context`, the `namespaces` of contexts, the rights that the user `lacks`, and
+    whether the namespace is `restricted`."""
     if any(word.startswith("--request-timeout") for word in words):  # as in a Pod
         fail("The connection to the server localhost:8080 was refused")
+    answers = site.load("answers")
+    context = last([word[10:] for word in words if word.startswith("--context=")])
     words = [word for word in words if not word.startswith(("--context=", "--namespace="))]
-    given = sys.stdin.read() if "-" in words else ""
     if words[0] == "create":
-        kind = re.search(r"^kind: (\w+)", given, re.M).group(1)
-        site.add(name=kind, script=given)
-        print("Warning: something about security")
-        print("0b5e1b0c-5a0e-4a51-9b0c-0123456789ab")
+        kubectl_create(site, words, answers)
     elif words[0] == "patch":
-        print(given + "# patched: " + " ".join(words[1:]))
-    elif words[0] == "get":
-        print(site.load("answers").get(words[1], ""))
+        print(sys.stdin.read() + "# patched: " + " ".join(words[1:]))
+    elif words[0] in ("get", "logs"):
+        print(answers.get(words[1], ""))
+    elif words[:2] == ["auth", "can-i"]:
+        if " ".join(words[2:]).replace(" --subresource=", "/") in answers.get("lacks", []):
+            print("no")
+            sys.exit(1)
+        print("yes")
+    elif words[:2] == ["config", "current-context"]:
+        print(answers.get("context") or fail("error: current-context is not set"))
+    elif words[:2] == ["config", "view"]:
+        print(answers.get("namespaces", {}).get(context, ""), end="")
+    elif words[0] == "exec":
+        fail("error: unable to upgrade connection")
+    elif words[0] != "delete":
+        fail(f'error: unknown command "{words[0]}" for "kubectl"')
 
 
 # ---- hosts to log in to ----

@@ -10,7 +10,7 @@ import re
 import shutil
 import subprocess
 
-from batch_site import Site
+from batch_site import Site, kubernetes_expand
 from lab import Lab, equal, main, process_alive, repo, wait_for
 
 SEED = int(os.environ.get("WINNOW_SEED", "7"))
@@ -435,14 +435,20 @@ search: {sampler: grid}
     equal(pool.look(1)[1], ("ended", "1", "COMPLETED"))
 
 
+def cluster(lab, **answers):
+    pool = Pool(lab, "kubernetes")
+    pool.site.save("answers", answers)
+    pool.env.update(WINNOW_POOL_IMAGE="it's:1", WINNOW_OWNER="first")
+    return pool, pool.site
+
+
+def last_manifest(site):
+    return [job["script"] for job in site.load("jobs") if job["name"] == "Job"][-1]
+
+
 def kubernetes(lab):
-    pool, site = Pool(lab, "kubernetes"), Site(lab.path("site"))
-    site.save("answers", {"secrets": "s3    Opaque\nreg   kubernetes.io/dockerconfigjson"})
-    told = nasty(random.Random(SEED))
-    lab.write("told", told)
-    pool.env.update(WINNOW_POOL_IMAGE="it's:1", WINNOW_POOL_SECRETS="s3,reg",
-                    WINNOW_POOL_NAMESPACE="sweeps",
-                    WINNOW_BEFORE=f"TOLD=$(cat {lab.path('told')})\n\nexport TOLD")
+    pool, site = cluster(lab, secrets="s3    Opaque\nreg   kubernetes.io/dockerconfigjson")
+    pool.env.update(WINNOW_POOL_SECRETS="s3,reg", WINNOW_POOL_NAMESPACE="sweeps")
     equal(pool.ask(1), "job/" + NAME % 1)
     job, secret = [job["script"] for job in site.load("jobs")]
     for part in ("image: 'it''s:1'", "cpu: 6, memory: 4457Mi, nvidia.com/gpu: 2",
@@ -453,58 +459,139 @@ def kubernetes(lab):
     assert "\n    secret }$x`b'\"\\\n" in secret, secret
     for text in (job, json.dumps(site.calls())):
         assert "}$x" not in text, "the key is only in the secret"
-    assert all("--namespace=sweeps" in call for call in site.calls()), site.calls()
+    assert all("--namespace=sweeps" in call or "config" in call for call in site.calls())
 
-    # the container's script, with the container's folders in the test's
-    script = re.search(r"- \|\n((?: {10}.*\n|\n)+)", job).group(1).replace("\n          ", "\n")
-    for folder in ("/etc/winnow", "/winnow"):
-        os.makedirs(lab.path("pod" + folder))
-        script = re.sub(f"(?<![\\w/]){folder}/", lab.path("pod" + folder) + "/", script)
-    lab.write("pod/etc/winnow/key", "k\n")
-    lab.write("stay", "")
-    env = {**lab.env, "PATH": lab.path("pro grams") + ":" + lab.env["PATH"]}
-    pod = subprocess.Popen(["sh", "-c", script], env=env, cwd=lab.folder,
-                           stdout=subprocess.DEVNULL)
-    wait_for("the agent", lambda: len(lab.lines("started")) > 4)
-    equal(os.stat(lab.path("pod/winnow/key")).st_mode & 0o777, 0o600)
-    lines = lab.read("started").split("\n")
-    equal("\n".join(lines[3:lines.index("agent")]), told)
-    wait_for("its trap", lambda: pod.terminate() or pod.poll() is not None)
-    equal(pod.returncode, 143, "a Pod that is drained has not done its work")
-    done = subprocess.run(["sh", "-c", script], env={**env, "PATH": "/usr/bin:/bin"}, text=True,
-                          capture_output=True)
-    if done.returncode == 127:  # else winnow is installed here
-        equal(done.stdout, "the image has no programs winnow and winnow-trial on its PATH\n")
-
-    # answers as a cluster of version 1.34 gave them to the template
-    site.save("answers", {"jobs,pods": "\n".join(line.replace("J", NAME[:-2]) for line in r'''
-J1 1 waits "" ""
-J1 22026-12-24T00:50:14Za runs %!q(<nil>) %!q(<nil>)
-J2 1 waits "" ""
-J2 22026-12-24T00:50:14Za waits %!q(<nil>) %!q(<nil>)
-J2 22026-12-24T00:50:14Zb waits "ImagePullBackOff" "Back-off pulling image \"no:1\""
-J3 1 waits "" ""
-J3 3Failed ended "PodFailurePolicy" "Container agent failed with exit code 127"
-J3 22026-12-24T00:50:14Za waits %!q(<nil>) %!q(<nil>)
-J3 22026-12-24T00:50:14Zb waits "Error" "first\nthe image has no \"winnow\"\n"
-J4 1 waits "" ""
-J4 22026-12-24T00:50:14Za waits "Evicted" "The node was low on memory"
-J4 22026-12-24T00:51:14Za runs %!q(<nil>) %!q(<nil>)
-J5 1 waits "" ""'''.split("\n")), "events": NAME % 5 + " exceeded quota: q"})
-    jobs = pool.look(1, 2, 3, 4, 5, 6)
-    equal({number: (row[0], row[2]) for number, row in jobs.items()}, {
-        1: ("runs", ""), 2: ("waits", 'ImagePullBackOff: Back-off pulling image "no:1"'),
-        3: ("ended", 'Error: the image has no "winnow"'), 4: ("runs", ""),
-        5: ("waits", "exceeded quota: q")})
+    for listens, service, dialed in (("tcp://10.0.0.5:5570", "", "tcp://10.0.0.5:5570"),
+                                     ("tcp://127.0.0.1:5570", "", "ipc:///winnow/socket"),
+                                     ("tcp://winnow-0:5570", "w.svc", "tcp://w.svc:5570")):
+        pool.ask(2, WINNOW_CONNECT=listens, POD_SERVICE=service)
+        assert f"WINNOW_CONNECT, value: '{dialed}'" in last_manifest(site), listens
 
     patched = pool.call("ask", "--patch", "{}", WINNOW_DRY_RUN="1", WINNOW_JOB=NAME % 7).stdout
     assert patched.endswith("# patched: --local -f - -o yaml --patch {}\n"), patched
-    assert "127.0.0.1" in pool.refused(7, WINNOW_CONNECT="tcp://127.0.0.1:5570")
     site.say('Error from server (Forbidden): jobs.batch "j" is forbidden: exceeded quota: q')
     assert "exceeded quota" in pool.refused(7, status=75, WINNOW_POOL_SECRETS="")
     site.say('E1224 00:50:52 "Unhandled"\nerror: no server')
     equal(pool.refused(7), "error: no server")
     equal(pool.call("look", NAME % 1, status=1).stdout, "")
+
+
+def container_script(lab, site):
+    """As the kubelet runs it, with the container's folders in the test's."""
+    script = re.search(r"- \|\n((?: {10}.*\n|\n)+)", last_manifest(site)).group(1)
+    script = kubernetes_expand(script.replace("\n          ", "\n"), {"WINNOW_JOB": "expanded"})
+    lab.write("pod/etc/winnow/key", "k\n")
+    os.makedirs(lab.path("pod/winnow"), exist_ok=True)
+    return ["sh", "-c", re.sub(r"(?<![\w/])(/etc)?/winnow/", lambda found:
+                               lab.path("pod") + found[0], script)]
+
+
+def kubernetes_container(lab):
+    pool, site = cluster(lab)
+    told = nasty(random.Random(SEED)) + " $$ $$$ $(WINNOW_JOB) $$(WINNOW_JOB) $(OTHER) $"
+    pool.ask(1, WINNOW_BEFORE="TOLD='%s'\n\nexport TOLD" % told.replace("'", "'\\''"))
+    lab.write("stay", "")
+    env = {**lab.env, "PATH": lab.path("pro grams") + ":" + lab.env["PATH"]}
+    pod = subprocess.Popen(container_script(lab, site), env=env, cwd=lab.folder,
+                           stdout=subprocess.DEVNULL)
+    wait_for("the agent", lambda: "agent" in lab.lines("started"))
+    equal(os.stat(lab.path("pod/winnow/key")).st_mode & 0o777, 0o600)
+    lines = lab.read("started").split("\n")
+    equal("\n".join(lines[3:lines.index("agent")]), told)
+    wait_for("its trap", lambda: pod.terminate() or pod.poll() is not None)
+    equal(pod.returncode, 143, "a Pod that is drained has not done its work")
+
+    site.save("answers", {"lacks": ["create pods/exec"]})
+    for before, status, said in (
+            ("echo no such module; exit 4", 4, "no such module"),
+            ("PATH=/nowhere; cat() { :; }", 127,
+             "the image has no winnow, and copying it needs the right to create pods/exec")):
+        pool.ask(2, WINNOW_BEFORE=before)
+        done = subprocess.run(container_script(lab, site), env=env, text=True, capture_output=True)
+        equal((done.returncode, done.stdout), (status, said + "\n"))
+
+
+def kubernetes_stays_in_its_context(lab):
+    def places(*args, **env):
+        site.forget_calls()
+        pool.call(*args, WINNOW_JOB=NAME % 1, **env)
+        return {" ".join(call[1:3]) for call in site.calls() if "config" not in call}
+
+    pool, site = cluster(lab, context="research", namespaces={"research": "lab"})
+    first = {"--context=research --namespace=lab"}
+    equal(places("ask"), first)
+    site.save("answers", {"context": "production", "namespaces": {"research": "other"}})
+    for args in (["ask"], ["look", NAME % 1], ["back", NAME % 1]):
+        equal(places(*args), first, args)
+    equal(places("ask", WINNOW_OWNER="second"), {"--context=production --namespace=default"})
+    equal(places("ask", WINNOW_POOL_NAMESPACE="mine"), {"--context=research --namespace=mine"})
+    equal(places("ask", WINNOW_POOL_CONTEXT="third"), {"--context=third --namespace=default"})
+    site.say("error: no server")
+    assert "in the context 'third', where the pool began" in pool.refused(1)
+
+
+def kubernetes_names_missing_rights(lab):
+    pool, site = cluster(lab, context="c", lacks=["list pods", "create secrets"])
+    missing = "missing rights in the namespace default: "
+    equal(pool.refused(1), missing + "create secrets, list pods")
+    site.save("answers", {"context": "c", "lacks": ["create pods/exec", "create pods"]})
+    equal(pool.refused(1, WINNOW_CONNECT="tcp://127.0.0.1:5570"), missing + "create pods/exec")
+    equal(site.load("jobs"), [])
+    pool.ask(1)  # a direct connection needs neither
+
+
+def kubernetes_lists(site, lines, **answers):
+    """The lines are as a cluster of version 1.34 gave them to the template."""
+    site.save("answers", {"jobs,pods": lines.replace("J", NAME[:-2]), **answers})
+
+
+def kubernetes_security_policy(lab):
+    pool, site = cluster(lab)
+    pool.ask(1)
+    assert "securityContext: {}" in last_manifest(site), "apt and sudo work where they may"
+    kubernetes_lists(site, """
+J2 1 waits "" ""
+J2 22026-12-24T00:50:14Za/p2 waits %!q(<nil>) %!q(<nil>)
+J2 22026-12-24T00:50:14Zb waits "CreateContainerConfigError" "container has runAsNonRoot and …"
+""", restricted=True)
+    pool.ask(2)
+    equal(re.findall(r"runAs\w+: \w+", last_manifest(site)), ["runAsNonRoot: true"])
+    state, _, text = pool.look(2)[2]
+    assert state == "ended" and "user 1000" in text, text
+    pool.ask(3)
+    assert "runAsNonRoot: true, runAsUser: 1000" in last_manifest(site)
+    equal({job["name"] for job in site.load("jobs")}, {"Job", "Secret"}, "Pods are dry runs")
+
+
+def kubernetes_states(lab):
+    pool, site = cluster(lab)
+    kubernetes_lists(site, r"""
+J1 1 waits "" ""
+J1 22026-12-24T00:50:14Za/p1 runs %!q(<nil>) %!q(<nil>)
+J2 1 waits "" ""
+J2 22026-12-24T00:50:14Za/p2 waits %!q(<nil>) %!q(<nil>)
+J2 22026-12-24T00:50:14Zb waits "ImagePullBackOff" "Back-off pulling image \"no:1\""
+J3 1 waits "" ""
+J3 3Failed ended "PodFailurePolicy" "Container agent failed with exit code 127"
+J3 22026-12-24T00:50:14Za/p3 waits %!q(<nil>) %!q(<nil>)
+J3 22026-12-24T00:50:14Zb waits "Error" "first\nthe image has no \"winnow\"\n"
+J4 1 waits "" ""
+J4 22026-12-24T00:50:14Za/p4 waits "Evicted" "The node was low on memory"
+J4 22026-12-24T00:51:14Za/q4 runs %!q(<nil>) %!q(<nil>)
+J5 1 waits "" ""
+J6 1 waits "" ""
+J6 22026-12-24T00:50:14Za/p6 waits %!q(<nil>) %!q(<nil>)
+J6 3Complete ended "CompletionsReached" "Reached expected number of succeeded pods"
+""", events=NAME % 5 + " exceeded quota: q", p6="first\nno tunnel\thas opened")
+    jobs = pool.look(*range(1, 8), WINNOW_AGENT_1="connected", WINNOW_AGENT_4="connected")
+    equal({number: (row[0], row[2]) for number, row in jobs.items()}, {
+        1: ("runs", ""), 2: ("waits", 'ImagePullBackOff: Back-off pulling image "no:1"'),
+        3: ("ended", 'Error: the image has no "winnow"'), 4: ("runs", ""),
+        5: ("waits", "exceeded quota: q"), 6: ("ended", "no tunnel has opened")})
+    equal(lab.read(f"it's a folder/.winnow/jobs/{NAME % 6}.log"), "first\nno tunnel\thas opened\n")
+    equal([call[3] for call in site.calls() if "delete" in call],
+          [f"--selector=winnow-job in ({NAME % 3},{NAME % 6})"])
+    assert not any("exec" in call for call in site.calls()), "a tunnel for a connected agent"
 
 
 def ssh(lab):
@@ -590,6 +677,8 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
          ("qsub: Maximum number of jobs for user a already in complex", 75),
          ("qsub: Job violates queue and/or server resource limits", 1)]),
      batch_details("lsf", "-J", "LSB_JOBID", [("User <a>: Pending job threshold reached.", 75)]),
+     kubernetes_container, kubernetes_stays_in_its_context, kubernetes_names_missing_rights,
+     kubernetes_security_policy, kubernetes_states,
      only_final_states_end_a_job, states_of_grid_engine_and_htcondor,
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
      lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, job_steps,

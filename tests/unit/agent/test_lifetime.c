@@ -42,6 +42,29 @@ static void test_idle(void **state)
     assert_int_equal(judge(&lifetime, 9, 0), LIFETIME_IDLE);
 }
 
+/* An agent that holds a trial, or its result. */
+static enum lifetime_verdict
+judge_link(struct lifetime *lifetime, int minute, bool is_offline)
+{
+    struct lifetime_facts facts = { .now_ms = 60000 * (int64_t)minute + 1,
+                                    .running = 1,
+                                    .is_offline = is_offline };
+    return lifetime_decide(lifetime, &facts);
+}
+
+static void test_abandoned(void **state)
+{
+    UNUSED(state);
+    struct lifetime lifetime = { .begun_ms = 1, .offline_exit_ms = 600000 };
+    assert_int_equal(judge_link(&lifetime, 20, true), LIFETIME_CONTINUE);
+    assert_int_equal(judge_link(&lifetime, 29, true), LIFETIME_CONTINUE);
+    assert_int_equal(judge_link(&lifetime, 30, false), LIFETIME_CONTINUE);
+    assert_int_equal(judge_link(&lifetime, 39, true), LIFETIME_CONTINUE);
+    assert_int_equal(judge_link(&lifetime, 40, true), LIFETIME_ABANDONED);
+    lifetime.offline_exit_ms = 0;
+    assert_int_equal(judge_link(&lifetime, 9999, true), LIFETIME_CONTINUE);
+}
+
 static void test_whole_job(void **state)
 {
     UNUSED(state);
@@ -76,7 +99,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_end),        cmocka_unit_test(test_lead_time),
         cmocka_unit_test(test_idle),       cmocka_unit_test(test_whole_job),
-        cmocka_unit_test(test_suspension),
+        cmocka_unit_test(test_suspension), cmocka_unit_test(test_abandoned),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
