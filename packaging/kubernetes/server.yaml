@@ -54,7 +54,9 @@ spec:
           periodSeconds: 20
           failureThreshold: 6
         resources:
-          requests: {cpu: 250m, memory: 1Gi}
+          # During a restart, pending Jobs would take a reserved CPU, and then wait for the server.
+          # With a priorityClassName above theirs, it can have one.
+          requests: {cpu: 0, memory: 1Gi}
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
