@@ -115,7 +115,7 @@ static enum err_code read_shown(const struct compare *compare,
                : look_ask(compare->look, "show", "ref", ref, out, err);
 }
 
-/* The best run of a search under the name and id of the search, with the `objective`
+/* The best run of a search under the name and id of the search, with the `subject`
  * that selected it. */
 static enum err_code read_best(const struct compare *compare,
                                const char *text,
@@ -152,7 +152,7 @@ static enum err_code read_best(const struct compare *compare,
     json_copy_member(trial, "params", *out, "params");
     json_copy_member(trial, "value", json_object_get(*out, "metrics"),
                      json_text(subject, "metric"));
-    json_put(*out, "objective", json_incref(subject));
+    json_put(*out, "subject", json_incref(subject));
     return search_outline_put(compare->look, subject, *out, err);
 }
 
@@ -230,7 +230,7 @@ static enum err_code add_run(struct compare *compare, const char *text, struct e
 static const json_t *objective_of(struct compare *compare, const json_t *run)
 {
     const char *parent = text_or(json_str(run, "sweep_id"), json_str(run, "parent_id"));
-    const json_t *own = json_object_get(run, "objective");
+    const json_t *own = json_object_get(run, "subject");
     if (own != NULL || parent == NULL) {
         return own != NULL ? own : json_object_get(run, "folds");
     }
@@ -300,7 +300,7 @@ static void find_shared_objective(struct compare *compare)
         /* The guesses about a search have been printed already. */
         guessed = guessed
                   || (is_guessed(objective)
-                      && json_object_get(compare->runs[i], "objective") == NULL);
+                      && json_object_get(compare->runs[i], "subject") == NULL);
     }
     compare->metric = mem_strdup(json_text(first, "metric"));
     compare->maximize = strcmp(json_text(first, "goal"), "max") == 0;
@@ -558,7 +558,7 @@ static void add_objectives(struct compare *compare, json_t *seen)
         if (metric != NULL && any_has_metric(compare, metric)
             && json_object_get(seen, metric) == NULL) {
             json_put_bool(seen, metric, true);
-            add_row(compare, "metrics", metric, count_with(compare, "objective") > 0,
+            add_row(compare, "metrics", metric, count_with(compare, "subject") > 0,
                     compare->metric != NULL && !compare->has_lucky_run
                         ? best_of(compare, metric)
                         : compare->len);
@@ -611,7 +611,7 @@ static void add_rows(struct compare *compare)
         add_row(compare, "folds", "folds", true, compare->len);
         add_row(compare, "folds", "spread", true, compare->len);
     }
-    if (count_with(compare, "objective") == compare->len) {
+    if (count_with(compare, "subject") == compare->len) {
         add_group(compare, "trials", outline);
         add_group(compare, "space", outline);
     }
@@ -707,7 +707,7 @@ static int cmd_compare(const struct opts *opts)
         interrupted_show(compare.answers);
         code = find_objective(&compare, &err);
     } else if (code == ERR_OK
-               && count_with(&compare, "objective") + count_with(&compare, "folds")
+               && count_with(&compare, "subject") + count_with(&compare, "folds")
                       == 0) {
         opt_warn_unused(
             opts, OPTS(OPT_METRIC, OPT_GOAL),

@@ -54,7 +54,7 @@
     X(BEFORE, "before", 0, "COMMAND",                                                  \
       "shell command to run first in each job, such as 'module load cuda'")            \
     X(IMAGE, "image", 0, "IMAGE",                                                      \
-      "container image for Kubernetes jobs; must contain winnow")                      \
+      "container image for Kubernetes jobs")                                           \
     X(BASE, "base", 0, "PATH[:TAG]", "base image, as an OCI directory or tar file")    \
     X(PYTHON_ENV, "python-env", 0, "DIR", "Python environment to add to the image")    \
     X(HOSTS, "hosts", 0, "LIST",                                                       \

@@ -84,6 +84,11 @@ needs_successor(const struct pool *pool, const struct pool_job *job, struct str 
                || (job->leaving && str_starts(words, STR_LIT("undelivered"))));
 }
 
+static bool ended_in_outage(const struct pool_job *job)
+{
+    return job->lost_at.ns != 0 && mono_before(job->lost_at, job->silent_since);
+}
+
 /* A job counts as failed if it exits before its agent connects, or if its agent got no
  * trial although some were waiting: its successors would do the same. Agent activity
  * before a restart is unknown. */
@@ -104,7 +109,7 @@ static void end_job(struct pool *pool,
         fail(pool, false, now);
         cause = mem_printf("ended before its agent came%s%s",
                            words[0] != '\0' ? ": " : "", words);
-    } else if (job->seen && !job->worked && pool->wanted && !pool->trials_wait) {
+    } else if (job->seen && !job->worked && pool->wanted && !pool->trials_wait && !ended_in_outage(job)) {
         fail(pool, false, now);
         pool->is_used_up = (pool->features & POOL_RUNS_STEPS) != 0;
         cause = mem_strdup(
