@@ -215,6 +215,7 @@ static void write_key(struct store *store,
 {
     struct latest_sum sum = { 0 };
     bool joined = false;
+    bool fenced = false;
     struct stmt *stmt = stmt_of(&store->db, SQL_METRIC_INSERT, of.run);
     bind_i64(stmt, of.key);
     int fixed = stmt->at;
@@ -228,11 +229,17 @@ static void write_key(struct store *store,
         bind_i64(stmt, isnan(rows[i].value) ? 1 : 0);
         stmt_do(stmt);
         joined = joined || rows[i].joined;
+        fenced = fenced || rows[i].fenced;
         if (!rows[i].fenced && db_changes(&store->db) > 0) {
             sum_add(&sum, &rows[i]);
         }
     }
-    if (joined) {
+    struct joined_range range =
+        fenced ? joined_range(&store->db, of.run) : (struct joined_range){ 0 };
+    if (range.from < range.newest) {
+        /* Late points of an attempt that was given up are part of a joined history. */
+        joined_latest(store, of, &(struct latest_sum){ 0 }, rows[0].step);
+    } else if (joined) {
         joined_latest(store, of, &sum, rows[0].step);
     } else if (sum.count > 0) {
         latest_put(store, SQL_LATEST_PUT, of, &sum);

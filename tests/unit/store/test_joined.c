@@ -41,7 +41,6 @@ static void build(struct records *records)
     points(records, second, 5, 0.65);
     points(records, second, 6, 0.3);
     struct record *late = points(records, first, 1, 2.0);
-    late->as.points.joined = true;
     late->as.points.fenced = true;
 }
 
