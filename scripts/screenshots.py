@@ -53,6 +53,7 @@ def views(winnow: str) -> list[tuple[str, str, int]]:
     return [
         ("web", "sweeps/train", 785),
         ("slices", "sweeps/train?plot=parameters", 868),
+        ("charts", "sweeps/train?plot=charts", 1000),
         ("front", "sweeps/few-terms", 1072),
         ("trial", f"runs/{best}", 886),
         ("compare", f"compare?runs={compared}", 1016),

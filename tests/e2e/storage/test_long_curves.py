@@ -62,9 +62,10 @@ def plots_keep_the_extremes(lab):
     with urllib.request.urlopen(f"{url}/api/2.0/mlflow/metrics/get-history-bulk-interval?run_ids="
                                 f"{run}&metric_key=val&max_results=100&extremes=100") as response:
         served = [point["value"] for point in json.load(response)["metrics"]]
-    for drawn in served, [row[1] for row in report["answers"][f"curve {run} val"]]:
+    curve, = report["answers"][f"curve {run} val"]["curves"]
+    for low, drawn, high in [served] * 3, [curve[key] for key in ("min", "value", "max")]:
         assert len(drawn) <= 300
-        equal((min(drawn), max(drawn), drawn[-1]), (min(values), max(values), values[-1]))
+        equal((min(low), max(high), drawn[-1]), (min(values), max(values), values[-1]))
 
 
 def thinned_curves_keep_their_level_and_spikes(lab):
