@@ -167,42 +167,6 @@ static int announce(const struct serve *serve, const char *home)
     return status == 0 && serve->invites ? print_invite(serve, home) : status;
 }
 
-/* "/lab" of "lab", "/lab" or "/lab/"; *out stays NULL when there is none. Paths of our
- * own cannot be told from those behind a prefix that begins like them. */
-static enum err_code read_prefix(const struct opts *opts, char **out, struct err *err)
-{
-    static const char *const ours[] = { "api", "ajax-api", "assets" };
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                "0123456789-._~/";
-    struct str path = str_from(opts->values[OPT_HTTP_PREFIX]);
-    while (path.len > 0 && path.ptr[0] == '/') {
-        path = str_sub(path, 1, path.len);
-    }
-    while (path.len > 0 && path.ptr[path.len - 1] == '/') {
-        path.len--;
-    }
-    if (path.len == 0) {
-        return ERR_OK;
-    }
-    AUTO_FREE char *text = mem_strndup(path.ptr, path.len);
-    if (strspn(text, plain) != path.len || strstr(text, "//") != NULL) {
-        return err_set(err, ERR_USAGE,
-                       "--http-prefix: expected a path such as /lab, with only "
-                       "letters, digits and -._~");
-    }
-    size_t first = str_chr(path, '/');
-    for (size_t i = 0; i < ARRAY_LEN(ours); i++) {
-        if (strlen(ours[i]) == first && strncmp(ours[i], text, first) == 0) {
-            return err_set(
-                err, ERR_USAGE,
-                "--http-prefix: /%s is reserved by winnow; choose another path",
-                ours[i]);
-        }
-    }
-    *out = mem_printf("/%s", text);
-    return ERR_OK;
-}
-
 /* NULL: no HTTP. */
 static const char *http_of(const struct opts *opts)
 {
@@ -293,7 +257,7 @@ static enum err_code serve_open(struct serve *serve,
         r.code = http_token_read(opts, &token, err);
     }
     if (r.code == ERR_OK) {
-        r.code = read_prefix(opts, &prefix, err);
+        r.code = http_prefix_read(opts, &prefix, err);
     }
     if (r.code == ERR_OK) {
         r.code = http_proxy_read(opts, &proxy, &proxy_secret, err);

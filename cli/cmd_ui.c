@@ -11,6 +11,7 @@
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "cli/cli.h"
+#include "cli/io/option_readers.h"
 #include "cli/io/output.h"
 #include "client/launch/launch.h"
 #include "client/ui/ui.h"
@@ -158,8 +159,15 @@ static int cmd_ui(const struct opts *opts)
                              .imported.fd = -1 };
     IGNORE_ERR(signal(SIGPIPE, SIG_IGN) == SIG_ERR, "cannot fail");
     where_resolve(opts, &viewer.config.where);
-    enum err_code code =
-        opts->args_len > 0 ? resolve_argument(&viewer, opts->args[0], &err) : ERR_OK;
+    AUTO_FREE char *token = NULL;
+    AUTO_FREE char *prefix = NULL;
+    enum err_code code = http_token_read(opts, &token, &err);
+    code = code == ERR_OK ? http_prefix_read(opts, &prefix, &err) : code;
+    viewer.config.token = token;
+    viewer.config.prefix = prefix;
+    if (code == ERR_OK && opts->args_len > 0) {
+        code = resolve_argument(&viewer, opts->args[0], &err);
+    }
     code = code == ERR_OK ? ui_start(&viewer.config, &viewer.ui, &err) : code;
     int status = code == ERR_OK ? serve(&viewer) : output_fail(&err);
     cache_close(&viewer.imported);
@@ -171,12 +179,14 @@ static int cmd_ui(const struct opts *opts)
 /* clang-format off */
 const struct verb cli_ui = {
     .name = "ui", .fn = cmd_ui, .args = "[SWEEP | PATH]", .args_max = 1,
-    .options = OPTS(TARGET_OPTIONS, OPT_HTTP),
-    .says = { { OPT_HTTP, "local address (default " UI_DEFAULT_ADDRESS ", or a free port)" } },
+    .options = OPTS(TARGET_OPTIONS, OPT_HTTP, OPT_HTTP_TOKEN_FILE, OPT_HTTP_PREFIX),
+    .says = { { OPT_HTTP, "address (default " UI_DEFAULT_ADDRESS ", or a free port)" } },
     .summary = "Browse sweeps and runs in a web page",
     .text = "Serves the page to your own account only. It opens a browser on a desktop, and\n"
             "prints the command that forwards the port in an SSH login. Sweeps can start and\n"
             "end meanwhile; this command runs no trials.\n\n"
+            "Behind JupyterHub, Open OnDemand or another proxy, it needs --http-token-file.\n"
+            "Whoever has that token acts as you.\n\n"
             "PATH is a home, an mlruns or ray_results directory, or an SQLite database of\n"
             "MLflow or Optuna. Other tools' results are shown read-only, as they are when the\n"
             "command starts, and without artifacts.\n",

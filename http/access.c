@@ -137,22 +137,24 @@ enum access_verdict access_check_proxied(const struct access_head *head)
     return is_same && !is_foreign_site(head) ? check_body(head) : ACCESS_FOREIGN_ORIGIN;
 }
 
+/* The commands are named because `winnow run`, which also serves the page, has no
+ * token. */
 #define CURE                                                                           \
-    "start it with --http-token-file FILE and send the token, as "                     \
-    "MLFLOW_TRACKING_TOKEN"
+    "start winnow ui or winnow coordinator with --http-token-file FILE, and enter "    \
+    "the token on the page or send it as MLFLOW_TRACKING_TOKEN"
 
 static const struct {
     const char *name;
     const char *reason;
 } verdicts[ACCESS_NR] = {
     [ACCESS_GIVEN] = { "given", "" },
-    [ACCESS_OTHER_USER] = { "other_user", "only the user who started this coordinator "
+    [ACCESS_OTHER_USER] = { "other_user", "only the user who started this server "
                                           "may use it without a token: " CURE },
     [ACCESS_FOREIGN_NAME] = { "foreign_name",
-                              "without a token this coordinator accepts only the host "
+                              "without a token this server accepts only the host "
                               "names localhost and 127.0.0.1: use one of them, "
                               "or " CURE },
-    [ACCESS_FOREIGN_PAGE] = { "foreign_page", "without a token this coordinator "
+    [ACCESS_FOREIGN_PAGE] = { "foreign_page", "without a token this server "
                                               "rejects cross-origin requests: " CURE },
     [ACCESS_FOREIGN_ORIGIN] = { "foreign_origin",
                                 "cross-origin requests need a token; if this is "

@@ -110,6 +110,10 @@ static char *basic_pair(struct http_request *request)
 
 char *http_token(struct http_request *request)
 {
+    const char *own = http_request_header(request, "X-Winnow-Token");
+    if (own != NULL) {
+        return mem_strdup(own);
+    }
     const char *given = http_request_header(request, "Authorization");
     if (str_starts(str_from(given), STR_LIT("Bearer "))) {
         return mem_strdup(given + strlen("Bearer "));

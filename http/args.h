@@ -26,7 +26,8 @@ enum err_code http_args_of(struct http_request *request,
                            struct err *err) MUST_USE;
 
 /* The token behind `Authorization: Bearer`, or the password behind `Basic`, both as
- * MLflow's clients send them. Owned; NULL: none. */
+ * MLflow's clients send them. The page sends X-Winnow-Token instead, because a proxy's
+ * login may need `Authorization` or remove it. Owned; NULL: none. */
 char *http_token(struct http_request *request) MUST_USE;
 /* The name that stands before that password: whom the client says it is. Owned; NULL:
  * it says nothing, or nothing sensible. */

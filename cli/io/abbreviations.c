@@ -72,6 +72,7 @@ static const struct abbreviation {
     { "trials", "--connect", "--c" },
     { "table", "--by", "--b" },
     { "table", "--show", "--s" },
+    { "ui", "--http", "--ht" },
 };
 
 const char *abbreviation_expand(const char *command, const char *word)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* http_token.c – reads an authentication token from a private file. */
+/* http_token.c – reads the options for an HTTP server's token, prefix and proxy. */
 #include "cli/io/option_readers.h"
 
 #include "base/sys/secret_file.h"
@@ -46,6 +46,41 @@ static enum err_code read_secret(const char *path, char **out, struct err *err)
 enum err_code http_token_read(const struct opts *opts, char **out, struct err *err)
 {
     return read_secret(opts->values[OPT_HTTP_TOKEN_FILE], out, err);
+}
+
+/* Paths of our own cannot be told from those behind a prefix that begins like them. */
+enum err_code http_prefix_read(const struct opts *opts, char **out, struct err *err)
+{
+    static const char *const ours[] = { "api", "ajax-api", "assets" };
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                "0123456789-._~/";
+    struct str path = str_from(opts->values[OPT_HTTP_PREFIX]);
+    while (path.len > 0 && path.ptr[0] == '/') {
+        path = str_sub(path, 1, path.len);
+    }
+    while (path.len > 0 && path.ptr[path.len - 1] == '/') {
+        path.len--;
+    }
+    if (path.len == 0) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *text = mem_strndup(path.ptr, path.len);
+    if (strspn(text, plain) != path.len || strstr(text, "//") != NULL) {
+        return err_set(err, ERR_USAGE,
+                       "--http-prefix: expected a path such as /lab, with only "
+                       "letters, digits and -._~");
+    }
+    size_t first = str_chr(path, '/');
+    for (size_t i = 0; i < ARRAY_LEN(ours); i++) {
+        if (strlen(ours[i]) == first && strncmp(ours[i], text, first) == 0) {
+            return err_set(
+                err, ERR_USAGE,
+                "--http-prefix: /%s is reserved by winnow; choose another path",
+                ours[i]);
+        }
+    }
+    *out = mem_printf("/%s", text);
+    return ERR_OK;
 }
 
 static bool is_header_name(const char *name)

@@ -10,11 +10,15 @@
 struct look;
 struct opts;
 
-/* ---- http_token.c: reads the token in --http-token-file. */
+/* ---- http_token.c: reads --http-token-file, --http-prefix and a proxy's options. */
 
 /* *out is owned, and stays NULL if the option is not given. */
 enum err_code
 http_token_read(const struct opts *opts, char **out, struct err *err) MUST_USE;
+
+/* "/lab" of "lab", "/lab" or "/lab/". *out is owned, and stays NULL without one. */
+enum err_code
+http_prefix_read(const struct opts *opts, char **out, struct err *err) MUST_USE;
 
 struct http_proxy;
 

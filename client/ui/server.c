@@ -186,6 +186,8 @@ static enum err_code open_server(struct ui *ui, struct err *err)
     const char *chosen = ui->config.listen;
     struct http_thread_config config = { .backend = &ui->backend,
                                          .home = ui->config.where.home,
+                                         .token = ui->config.token,
+                                         .prefix = ui->config.prefix,
                                          .listen = chosen != NULL
                                                        ? chosen
                                                        : UI_DEFAULT_ADDRESS };

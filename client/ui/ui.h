@@ -16,7 +16,8 @@
 struct ui_config {
     struct where where;
     const char *listen; /* NULL: the default address, or a free port if that is taken */
-    bool is_imported;   /* the home is from ui_import, so changes would be lost */
+    const char *token, *prefix; /* as in struct http_thread_config */
+    bool is_imported; /* the home is from ui_import, so changes would be lost */
     /* Adds `waiting` to the sweeps of `ls`. Calls do not overlap. NULL: there is a
      * coordinator to ask. */
     void (*add_wait_reasons)(void *ctx, json_t *sweeps);

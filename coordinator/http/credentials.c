@@ -167,7 +167,8 @@ struct principal credentials_verify(const struct credentials_config *config,
     }
     /* A single user's clients may send credentials that are meant for another server.
      */
-    bool has_header = http_request_header(request, "Authorization") != NULL;
+    bool has_header =
+        token != NULL || http_request_header(request, "Authorization") != NULL;
     bool trusts_accounts = config->token == NULL && config->user_header == NULL;
     if (!trusts_accounts || (has_header && policy_has_users(policy))) {
         return refuse(token != NULL ? WRONG_TOKEN : NO_TOKEN, refusal_out);

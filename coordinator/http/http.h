@@ -20,7 +20,8 @@
 extern const struct http_ops http_thread_ops;
 
 /* ---- backend.c: carries out requests in a process that has no coordinator. Such a
- * server accepts only its own account, stores no uploads, and needs no `close`. */
+ * server accepts only its own account or token, stores no uploads, and needs no
+ * `close`. */
 
 /* Both functions may block, and are called on several worker threads at once. */
 struct http_backend {

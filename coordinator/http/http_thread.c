@@ -399,7 +399,7 @@ static enum err_code open_server(struct http_thread *http,
                        "serving HTTP on '%s' requires a token for authentication: %s",
                        asked->listen,
                        http->backend != NULL
-                           ? "use 127.0.0.1 with ssh -L, or winnow coordinator"
+                           ? "pass --http-token-file, or use 127.0.0.1 with ssh -L"
                            : "pass --http-token-file, or run winnow users add first");
     }
     return code;

@@ -11,9 +11,13 @@
 
 #define FILE_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
+/* Of the one script in web/src/page.html. */
+#define SCRIPT_HASH "'sha256-BZ5LxSIfwfwGj4ilFLsRX8NUHC2AiS0yNY+tPKcgTlU='"
+
 static const struct http_header policy[] = {
     { "Content-Security-Policy",
-      "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; "
+      "default-src 'none'; script-src 'self' " SCRIPT_HASH "; "
+      "style-src 'self' 'unsafe-inline'; "
       "img-src 'self' data: blob:; connect-src 'self'; base-uri 'none'; "
       "form-action 'none'; frame-src 'self'; frame-ancestors 'none'" },
     { "X-Content-Type-Options", "nosniff" },

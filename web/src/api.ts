@@ -65,7 +65,7 @@ async function request(path: string, init: RequestInit): Promise<Response> {
   const headers = new Headers(init.headers);
   const shown = token.value;
   if (shown !== "") {
-    headers.set("Authorization", "Bearer " + shown);
+    headers.set("X-Winnow-Token", shown); // a proxy's login may need Authorization, or remove it
   }
   const answer = await fetch(path, { ...init, headers });
   if (answer.status === 401 && shown === token.value) { // else another one is tried already

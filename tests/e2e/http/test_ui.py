@@ -64,6 +64,19 @@ def same_as_the_coordinator(lab):
     equal(coordinator.end(), 0)
 
 
+def takes_a_token(lab):
+    run(lab, "a")
+    lab.fails("ui", "--http", "0.0.0.0:0", says="pass --http-token-file", status=1)
+    token = lab.write("token", "secret-words")
+    os.chmod(token, 0o600)
+    _, url = serve(lab, "--http-token-file", token, "--http-prefix", "/node/n1/5050")
+    for path in V1 + "sweeps", "/node/n1/5050" + V1 + "sweeps":
+        curl(url + path, status=401)
+        curl(url + path, "-H", "X-Winnow-Token: wrong", status=401)
+        curl(url + path, "-H", "Host: hub.test", "-H", "Authorization: Bearer secret-words")
+        curl(url + path, "-H", "X-Winnow-Token: secret-words", "-u", "proxy:login")
+
+
 def follows_a_new_home(lab):
     ui, url = serve(lab, SSH_CONNECTION="x")
     assert f":{url.removeprefix('http://')} " in ui.out().split("ssh -N -L")[1]
@@ -110,4 +123,4 @@ def shows_the_current_mlruns(lab):
 
 
 main(same_as_the_coordinator, follows_a_new_home, changes_without_a_coordinator,
-     shows_the_current_mlruns)
+     shows_the_current_mlruns, takes_a_token)
