@@ -174,9 +174,32 @@ static void reclaim_space(const struct where *where)
     }
 }
 
+/* `ids` are separated by commas. An older coordinator cannot tell. */
+static void say_freed(const struct where *where, const char *ids, struct strbuf *out)
+{
+    AUTO_JSON json_t *args = json_pack("{sssi}", "runs", ids, "together", 1);
+    AUTO_JSON json_t *sizes = NULL;
+    struct err err = { 0 };
+    char size[NUM_TEXT_SIZE];
+    if (where_call(where, "sizes", args, &sizes, &err) != ERR_OK) {
+        return;
+    }
+    int64_t shared = json_int(sizes, "size") - json_int(sizes, "freed");
+    num_format_size_about((uint64_t)json_int(sizes, "freed"), size);
+    strbuf_addf(out, "would free %s of artifacts and logs", size);
+    if (shared > 0) {
+        num_format_size_about((uint64_t)shared, size);
+        strbuf_addf(
+            out, "; another %s stays, because other runs or models have the same files",
+            size);
+    }
+    strbuf_addc(out, '\n');
+}
+
 static int cmd_rm(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
     bool dry_run = opt_given(opts, OPT_DRY_RUN);
     struct where where;
     struct err err = { 0 };
@@ -196,8 +219,11 @@ static int cmd_rm(const struct opts *opts)
             return output_fail(&err);
         }
         say_removed(found, versions, dry_run, &out);
+        strbuf_addf(&ids, "%s%s", i > 0 ? "," : "", json_text(found, "run"));
     }
-    if (!dry_run) {
+    if (dry_run) {
+        say_freed(&where, strbuf_cstr(&ids), &out);
+    } else {
         reclaim_space(&where);
     }
     return output_flush(&out);
@@ -279,7 +305,8 @@ const struct verb cli_rm = {
     .options = OPTS(TARGET_OPTIONS, OPT_DRY_RUN),
     .summary = "Permanently delete sweeps or MLflow runs and their files",
     .text = "A sweep must have ended, and is deleted with all its trials. The source of a\n"
-            "registered model cannot be deleted until that model version is.\n\n"
+            "registered model cannot be deleted until that model version is. --dry-run also\n"
+            "prints how much space would be freed.\n\n"
             REF_TEXT,
     .example = "  winnow rm digits --dry-run\n",
 };

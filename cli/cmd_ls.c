@@ -8,6 +8,7 @@
 #include "cli/io/output.h"
 #include "cli/tables/tables.h"
 #include "client/launch/launch.h"
+#include "core/states.h"
 
 static const struct table_column ls_columns[] = {
     { "id", "id", OUTPUT_ID, TABLE_KEY },
@@ -30,6 +31,7 @@ static const struct table_column ls_columns[] = {
     { "goal", "goal", OUTPUT_TEXT, TABLE_PLAIN },
     { "metric", "metric", OUTPUT_TEXT, TABLE_PLAIN },
     { "start_time", "started", OUTPUT_TIME, TABLE_PLAIN },
+    { "size", "size", OUTPUT_SIZE, TABLE_PLAIN },
 };
 
 static const struct output_column ls_members[] = {
@@ -54,6 +56,40 @@ static const struct list ls_list = { .columns = ls_columns,
                                      .columns_len = ARRAY_LEN(ls_columns),
                                      .members = ls_members,
                                      .members_len = ARRAY_LEN(ls_members) };
+
+/* Measuring visits every trial. Up to so many, nobody notices it. */
+#define MEASURED_TRIALS_MAX 10000
+
+static bool has_few_trials(const json_t *sweeps)
+{
+    int64_t trials = 0;
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        const json_t *counts = json_object_get(json_array_get(sweeps, i), "trials");
+        for (int state = 0; state < TRIAL_STATE_NR; state++) {
+            trials += json_int(counts, trial_state_name((enum trial_state)state));
+        }
+    }
+    return trials <= MEASURED_TRIALS_MAX;
+}
+
+static enum err_code add_sizes(struct look *look, json_t *sweeps, struct err *err)
+{
+    AUTO_STRBUF struct strbuf ids = STRBUF_INIT(JSON_BYTES_MAX);
+    for (size_t i = 0; i < json_array_size(sweeps); i++) {
+        strbuf_addf(&ids, "%s%s", i > 0 ? "," : "",
+                    json_text(json_array_get(sweeps, i), "id"));
+    }
+    AUTO_JSON json_t *args = json_object_with("runs", strbuf_cstr(&ids));
+    AUTO_JSON json_t *sizes = NULL;
+    enum err_code code =
+        ids.len > 0 ? look_query(look, "sizes", args, &sizes, err) : ERR_OK;
+    for (size_t i = 0; i < json_array_size(sweeps) && code == ERR_OK; i++) {
+        json_t *sweep = json_array_get(sweeps, i);
+        json_copy_member(json_object_get(sizes, json_text(sweep, "id")), "size", sweep,
+                         "size");
+    }
+    return code;
+}
 
 /* A home without experiments needs no mention of them. */
 static void hide_default_experiment(json_t *sweeps)
@@ -137,6 +173,11 @@ static int cmd_ls(const struct opts *opts)
     if (code == ERR_USAGE) {
         code = look_query(look, "ls", NULL, &sweeps, &err);
     }
+    if (code == ERR_OK && opt_given(opts, OPT_SIZE)) {
+        code = add_sizes(look, sweeps, &err);
+    } else if (code == ERR_OK && format == OUTPUT_TABLE && has_few_trials(sweeps)) {
+        IGNORE_ERR(add_sizes(look, sweeps, &err), "an older coordinator cannot tell");
+    }
     if (code != ERR_OK) {
         return output_fail(&err);
     }
@@ -146,9 +187,12 @@ static int cmd_ls(const struct opts *opts)
 
 /* clang-format off */
 const struct verb cli_ls = {
-    .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY_OPTIONS, OPT_INTERNAL, LIST_OPTIONS),
+    .name = "ls", .fn = cmd_ls, .options = OPTS(QUERY_OPTIONS, OPT_INTERNAL, OPT_SIZE, LIST_OPTIONS),
     .says = { { OPT_QUIET, LIST_QUIET } },
-    .summary = "List sweeps, newest first", .text = INTERNAL_TEXT,
+    .summary = "List sweeps, newest first",
+    .text = "A sweep's size is that of its logs and stored artifacts, with identical files\n"
+            "counted once. With more than 10,000 trials in the home, it needs --size.\n\n"
+            INTERNAL_TEXT,
     .example = "  winnow ls -o json\n",
 };
 /* clang-format on */

@@ -40,6 +40,8 @@ static const struct {
     { "stage", "tags.winnow.check.profiled" },
     { "stage", "tags.winnow.step.key" },
     { "stage", "checks" },
+    { "trials", "starred" },
+    { "trials", "size" },
 };
 
 /* These were added to runs, in whichever list or export they appear. */

@@ -117,6 +117,8 @@
     X(PARENT, "parent", 0, "REF", "only the children of this sweep or run")            \
     X(DESCENDANTS, "descendants", 0, NULL, "include nested runs, such as folds")       \
     X(INTERNAL, "internal", 0, NULL, "also show the sweeps of serve, score and check") \
+    X(SIZE, "size", 0, NULL,                                                           \
+      "measure artifacts and logs, also in a large home or for -o")                    \
     X(COLUMNS, "columns", 0, "NAMES",                                                  \
       "columns to show, in order, such as lr,value,cause")                             \
     X(ALL_METRICS, "all-metrics", 0, NULL, "include the latest value of every metric") \

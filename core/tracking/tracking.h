@@ -9,6 +9,9 @@
 #include "core/tracking/filter.h"
 #include "core/value.h"
 
+/* "true" on a starred run or sweep. The trials of a sweep do not inherit it. */
+#define TAG_STARRED "winnow.starred"
+
 /* ---- filter_match.c: evaluates a condition of a filter in memory, with the same
  * result as store/track/search_sql.c. The caller looks up the condition's key. Pure. */
 

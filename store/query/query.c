@@ -207,6 +207,13 @@ void put_tags(struct store_reader *reader, json_t *object, uint64_t run)
     }
 }
 
+void put_star(struct db *db, json_t *object, uint64_t run)
+{
+    if (stmt_i64(stmt_of(db, SQL_IS_STARRED, run), 0) != 0) {
+        json_put_bool(object, "starred", true);
+    }
+}
+
 /* The check takes system calls, so a query makes it once for each sweep. */
 static bool is_interrupted(struct store_reader *reader, uint32_t sweep)
 {

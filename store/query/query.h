@@ -146,6 +146,8 @@ void put_params(struct store_reader *reader, json_t *object, uint64_t run);
 /* `params` without what a trial's program has logged. */
 void put_chosen_params(struct store_reader *reader, json_t *trial, uint64_t run);
 void put_tags(struct store_reader *reader, json_t *object, uint64_t run);
+/* `starred`, if it is. */
+void put_star(struct db *db, json_t *object, uint64_t run);
 /* Also `repeated_params`, the names of those that views leave out, if there are any. */
 void put_metrics(struct store_reader *reader, json_t *object, uint64_t run);
 /* Takes the value. A name that is not UTF-8 is left out. */

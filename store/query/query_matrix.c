@@ -128,6 +128,7 @@ json_t *matrix_summary(struct store_reader *reader, uint64_t run)
         put_col_i64(matrix, "end_time", row, 4);
     }
     put_counts(&reader->db, run, matrix);
+    put_star(&reader->db, matrix, run);
     return matrix;
 }
 

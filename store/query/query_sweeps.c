@@ -371,6 +371,7 @@ static void put_membership(struct store_reader *reader, json_t *sweep, struct st
     while (stmt_next(matrix)) {
         put_col_uuid(sweep, "matrix_id", matrix, 1);
     }
+    put_star(&reader->db, sweep, col_u64(row, COL_RUN));
 }
 
 json_t *query_ls(struct store_reader *reader, struct json_reader *args)

@@ -329,8 +329,8 @@ static const char *field_sql(enum filter_field field)
 bool search_tag_inherits(const char *name)
 {
     struct str tag = str_from(name);
-    return !str_starts(tag, STR_LIT("mlflow.")) || str_eq_c(tag, "mlflow.user")
-           || str_starts(tag, STR_LIT("mlflow.source."))
+    return (!str_starts(tag, STR_LIT("mlflow.")) && !str_eq_c(tag, TAG_STARRED))
+           || str_eq_c(tag, "mlflow.user") || str_starts(tag, STR_LIT("mlflow.source."))
            || str_starts(tag, STR_LIT("mlflow.project."));
 }
 

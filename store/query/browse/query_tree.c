@@ -94,6 +94,7 @@ static struct tree_row read_row(struct db *db, uint64_t run, json_t *json)
         put_exclusion(db, json, run);
     }
     stmt_end(row);
+    put_star(db, json, run);
     return result;
 }
 

@@ -259,7 +259,7 @@ def removed(lab):
     lab.fails("rm", "s", says=["is running", "winnow stop s"], status=1)
     lab.winnow("stop", "s")
     lab.fails("rm", "s/0", says="no trial")
-    equal(lab.winnow("rm", "s", "--dry-run").out, "would remove sweep s\n")
+    equal(lab.winnow("rm", "s", "--dry-run").out.splitlines()[0], "would remove sweep s")
     equal(lab.winnow("rm", "s").out, "removed sweep s\n")
     equal(lab.json("ls"), [])
 

@@ -200,6 +200,8 @@ CONTROLLING = [
 
 RESULTS = [
     TestedIn("ui [--http]", "e2e/http/test_ui.py:follows_a_new_home"),
+    TestedIn("ui [--http-token-file] [--http-prefix]", "e2e/http/test_ui.py:takes_a_token"),
+    Effect("ls -o json [--size]", '"size"'),
     Effect("ls [--internal]", "serve-model"),
     Effect("ls [--columns name,goal]", "^name +goal$"),
     Effect("best g [--top 3]", "gap"),

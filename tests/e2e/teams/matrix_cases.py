@@ -288,6 +288,7 @@ VERBS = {
                                                     "artifacts", "setup")},
     "run_curves": case(READ, runs="{trial}", key="loss"),
     "chart_runs": case(READ, of="{sweep}"),
+    "sizes": case(READ, runs="{sweep}"),
     "results": case(READ, sweep="{pareto}"),
     "rows": case(READ, **S, numbers="0"),
     "effects": case(READ, **S, parameter="x"),

@@ -195,6 +195,7 @@ def winnow_reads(objects):
         "keys": selections + [{"q": "secret"}],
         "groups": [{**one, "group_by": "params.depth"} for one in selections],
         "runs": [{}, {"limit": 3, "offset": 4}, {"parent": objects[0]["runs"][0]}],
+        "sizes": [{"runs": ref, "together": 1} for ref in refs],
         "rows": [{"numbers": "0,1"}],
         "lineage": [{"run": ref} for ref in refs]
         + [{"model": one["name"], "version": 1} for one in objects]

@@ -28,6 +28,7 @@ CASES = {
     "rows": [{**SWEEP, "numbers": "0,2"}],
     "effects": [{**SWEEP, "parameter": "x"}],
     "plot": [{**SWEEP, "kind": "history"}, {**SWEEP, "kind": "slice", "parameter": "x"}],
+    "sizes": [{"runs": "one,both"}, {"runs": "one", "together": 1}],
     "results": [{"sweep": "two"}],
     "groups": [{"group_by": "params.x"}],
     "cells": [{"ref": "both"}],
