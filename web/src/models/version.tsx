@@ -6,6 +6,7 @@ import { linkTo } from "../address";
 import { change } from "../api";
 import { shortened, time } from "../format";
 import { availability, may } from "../session";
+import { VersionMetrics } from "./metrics";
 import { isReserved } from "./protection";
 import type { Model } from "./protection";
 
@@ -14,6 +15,7 @@ export interface Version {
   version: string;
   current_stage: string;
   run_id?: string;
+  source?: string;
   description?: string;
   creation_timestamp?: number;
   aliases?: string[];
@@ -141,6 +143,7 @@ export function VersionRow(props: Props): JSX.Element {
         {version.version}</a></th>
       <td><Stage {...props} /></td>
       <td><Aliases {...props} /></td>
+      <td><VersionMetrics source={version.source} run={version.run_id} /></td>
       <td class="words"><Check version={version} /></td>
       {may("edit", "model", version.name) ? <td class="words"><NewRequest {...props} /></td> : null}
       <td>{version.run_id === undefined || version.run_id === "" ? null

@@ -7,6 +7,8 @@ import { ALL_EXPERIMENTS } from "../experiments/experiment";
 import { Failure } from "../failure";
 import { time } from "../format";
 import { useLoad } from "../load";
+import { lastValues, MetricList } from "../models/metrics";
+import type { ModelMetric } from "../models/metrics";
 import type { Pair } from "../run/tracked";
 import { Scroll } from "../scroll";
 import { Card, Empty, Facts, Loading, PageHeader, StateBadge, useListing, Value } from "../ui";
@@ -17,8 +19,7 @@ const MODELS_MAX = 1000;
 interface LoggedModel {
   info: { model_id: string; experiment_id: string; name: string; status?: string;
     creation_timestamp_ms?: number; source_run_id?: string; tags?: Pair[]; };
-  data?: { params?: Pair[];
-    metrics?: { key: string; value: number | string; step?: number; dataset_name?: string }[]; };
+  data?: { params?: Pair[]; metrics?: ModelMetric[] };
 }
 
 function Status({ model }: { model: LoggedModel }): JSX.Element {
@@ -86,14 +87,16 @@ export function LoggedModels({ path: [ids = ""] }: { path: string[] }): JSX.Elem
           {models.length === 0 ? <Empty title="No logged models">MLflow 3 creates one for each call
             of <code>log_model()</code>.</Empty> : (
             <Scroll label="logged models"><table class="rows">
-              <thead><tr><th>Model</th><th>Status</th><th>Source run</th>
+              <thead><tr><th>Model</th><th>Status</th><th>Metrics</th><th>Source run</th>
                 <th>Created</th></tr></thead>
               <tbody>{shown.map((model) => (
                 <tr key={model.info.model_id}>
                   <th scope="row" class="words">
                     <a href={linkTo(["experiments", ids, "models", model.info.model_id])}>
                       {model.info.name}</a></th>
-                  <td><Status model={model} /></td><td>{sourceLink(model)}</td>
+                  <td><Status model={model} /></td>
+                  <td><MetricList values={lastValues(model.data?.metrics)} /></td>
+                  <td>{sourceLink(model)}</td>
                   <td>{time(model.info.creation_timestamp_ms)}</td>
                 </tr>
               ))}</tbody>

@@ -68,7 +68,7 @@ function Versions({ model, state, only, onChange }: ModelProps): JSX.Element {
     : (
       <>
         <Scroll label={`versions of ${name}`}><table class="rows versions">
-          <thead><tr><th>Version</th><th>Stage</th><th>Aliases</th><th>Check</th>
+          <thead><tr><th>Version</th><th>Stage</th><th>Aliases</th><th>Metrics</th><th>Check</th>
             {may("edit", "model", name) ? <th>Request</th> : null}
             <th>Run</th><th>Created</th><th>Description</th></tr></thead>
           <tbody>{versions.slice(0, limit).map((version) => (
