@@ -72,12 +72,12 @@ export async function setUp() {
 }
 
 /** Starts the browser for the server at `address`. */
-export async function startBrowser(address) {
+export async function startBrowser(address, flags = []) {
   url = address.replace(/\/$/, "");
   // The headless shell has the same engine, and draws no window around the page.
   const executablePath = process.env.CHROMIUM ?? execFileSync("sh",
     ["-c", "command -v chromium-headless-shell || command -v chromium"], { encoding: "utf8" }).trim();
-  browser = await chromium.launch({ executablePath, args: CHROMIUM_FLAGS });
+  browser = await chromium.launch({ executablePath, args: [...CHROMIUM_FLAGS, ...flags] });
   page = await browser.newPage({ viewport: { width: 1400, height: 1000 }, locale: "en-US" });
   page.on("pageerror", (error) => assert.fail(error));
   // The page logs the exceptions of its views. The browser's own messages have no arguments.

@@ -76,14 +76,14 @@ test("bob requests a protected alias, and only alice can approve it", async () =
 
 test("a reader is offered no changes, and an editor only those of an editor", async () => {
   const views = [`runs/${await logRun({ name: "logged" })}`, "experiments/0", "sweeps/one", "sweeps/one/0"];
-  for (const [name, expected] of [["reader", []], ["bob", ["Add note", "Add tag", "Tag"]]]) {
+  for (const [name, expected] of [["reader", []], ["bob", ["Add note", "Add tag", "Rename", "Tag", "☆"]]]) {
     const offered = new Set();
     await logIn(name);
     for (const view of views) {
       await open(view);
       await settled();
       const labels = await page.getByRole("button",
-        { name: /^(Add note|Add tag|Tag|Delete|Edit|Reproduce)\W*$/ }).allTextContents();
+        { name: /^(Add note|Add tag|Tag|Delete|Edit|Reproduce|Rename|Star)\W*$/ }).allTextContents();
       labels.forEach((label) => offered.add(label.trim()));
     }
     assert.deepEqual([...offered].sort(), expected);

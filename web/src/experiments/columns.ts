@@ -87,7 +87,8 @@ function nameColumn(groupBy: string): Column {
   return { id: "name", label: groupBy === "" ? "Run" : "Group",
     sort: groupBy === "" ? "run_name" : groupBy,
     content: ({ run, group }) => (run !== undefined
-      ? { text: nameOf(run), href: linkTo(["runs", run.run_id]) }
+      ? { text: (run.starred === true ? "★ " : "") + nameOf(run),
+        href: linkTo(["runs", run.run_id]) }
       : { text: group?.value === null ? `without ${key}` : `${key} = ${group?.value ?? ""}` }) };
 }
 

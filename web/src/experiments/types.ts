@@ -30,6 +30,7 @@ export interface Run {
   state?: string;
   interrupted?: boolean;
   excluded?: boolean;
+  starred?: boolean;
   experiment_id: string;
   lifecycle_stage: "active" | "deleted";
   parent_id?: string;

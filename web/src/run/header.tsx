@@ -12,8 +12,11 @@ import type { RunDetails } from "../types";
 import { Facts, PageHeader, StateBadge, Value } from "../ui";
 import type { Crumb } from "../ui";
 import { ExclusionButton, ExclusionNotice, StopButton } from "./exclusion";
+import { Star, STAR } from "./star";
 import { crumbsOf } from "./tracked";
 import type { TrackedRun } from "./tracked";
+
+const NAME = "mlflow.runName";
 
 /** A run's position among the trials of a sweep or the children of a logged run. */
 export interface Position {
@@ -93,10 +96,27 @@ export function Header(props: Props): JSX.Element {
     onChange();
     return undefined;
   });
+  const fixed = deleted || !props.allowed("edit");
+  // A trial's `name` stays the reference that commands take.
+  const name = [run.tags?.[NAME], run.name].find(Boolean) ?? run.run_id.slice(0, 8);
+  const rename = (): Promise<void> => act("", async () => {
+    const value = prompt("New name of this run:", name)?.trim() ?? "";
+    if (value !== "" && value !== name) {
+      await change("runs/set-tag", { run_id: run.run_id, key: NAME, value });
+      onChange();
+    }
+    return undefined;
+  });
   return (
     <>
-      <PageHeader title={run.name ?? run.run_id.slice(0, 8)} crumbs={useCrumbs(props)}
-        badges={<><StateBadge state={state} />{deleted ? <StateBadge state="deleted" /> : null}</>}
+      <PageHeader title={name} crumbs={useCrumbs(props)}
+        badges={<>
+          <Star run={run.run_id} starred={run.tags?.[STAR] === "true"}
+            {...{ fixed, act, onChange }} />
+          <StateBadge state={state} />{deleted ? <StateBadge state="deleted" /> : null}
+          {name === run.name ? null : <span class="quiet">{run.name}</span>}
+          {fixed ? null : <button class="plain" {...availability("track")}
+            onClick={() => void rename()}>Rename</button>}</>}
         actions={<>
           {position === undefined ? null : <Neighbours position={position} />}
           {window.winnowReport === undefined ? <Actions {...props} act={act} /> : null}</>}>

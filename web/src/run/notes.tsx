@@ -19,7 +19,9 @@ interface Props {
   onChange: () => void;
 }
 
-export function Notes({ run, tags, fixed, onChange }: Props): JSX.Element | null {
+/** `bare`: without a card, for a header. */
+export function Notes({ run, tags, fixed, onChange, bare = false }: Props & { bare?: boolean }):
+JSX.Element | null {
   const [text, setText] = useState<string>();
   const { act, said } = useAct();
   const note = tags[NOTE] ?? "";
@@ -32,26 +34,29 @@ export function Notes({ run, tags, fixed, onChange }: Props): JSX.Element | null
   if (fixed && note === "") {
     return null;
   }
-  return (
-    <Card title="Notes" actions={text !== undefined || fixed ? undefined : <button
-      {...availability("track")} onClick={() => {
+  const edit = text !== undefined || fixed ? undefined : (
+    <button {...availability("track")} onClick={() => {
       setText(note);
-    }}>{note === "" ? "Add note" : "Edit note"}</button>}>
-      {text === undefined ? (note === "" ? <p class="quiet">Add a note to record what this run
-        showed. MLflow's clients see it as the description.</p> : <p class="note">{note}</p>) : (
-        <form onSubmit={(event) => {
-          event.preventDefault();
-          save();
-        }}>
-          <textarea class="wide" rows={5} aria-label="notes" value={text} autofocus
-            onInput={(event) => {
-              setText(event.currentTarget.value);
-            }} />
-          <button class="primary">Save</button> <button type="button" onClick={() => {
-            setText(undefined);
-          }}>Cancel</button>
-        </form>
-      )}
+    }}>{note === "" ? "Add note" : "Edit note"}</button>
+  );
+  const body = text === undefined ? (note === "" ? undefined : <p class="note">{note}</p>) : (
+    <form onSubmit={(event) => {
+      event.preventDefault();
+      save();
+    }}>
+      <textarea class="wide" rows={5} aria-label="notes" value={text} autofocus
+        onInput={(event) => {
+          setText(event.currentTarget.value);
+        }} />
+      <button class="primary">Save</button> <button type="button" onClick={() => {
+        setText(undefined);
+      }}>Cancel</button>
+    </form>
+  );
+  return bare ? <div class="head-note">{body}{edit}{said}</div> : (
+    <Card title="Notes" actions={edit}>
+      {body ?? <p class="quiet">Add a note to record what this run showed. MLflow's clients see it
+        as the description.</p>}
       {said}
     </Card>
   );

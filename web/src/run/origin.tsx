@@ -24,7 +24,7 @@ const KNOWN: [string, string][] = [
   ["winnow.lines_unsearched", "lines not searched"],
 ];
 const NOT_HERE = new Set(["mlflow.note.content", "mlflow.runName", "mlflow.parentRunId",
-  "winnow.state", "winnow.agent", "winnow.source.diff", "mlflow.source.type",
+  "winnow.state", "winnow.starred", "winnow.agent", "winnow.source.diff", "mlflow.source.type",
   "mlflow.log-model.history", "mlflow.loggedImages", "mlflow.loggedArtifacts"]);
 
 interface Whole extends Sweep {

@@ -8,13 +8,16 @@ import { useAnswer } from "../answer";
 import { post } from "../api";
 import { count, span } from "../format";
 import { useLoad } from "../load";
+import { Notes } from "../run/notes";
+import { Star, STAR } from "../run/star";
 import { crumbsOf, getRun } from "../run/tracked";
-import { availability, useSweepRights } from "../session";
+import { availability, useExperimentRights, useSweepRights } from "../session";
 import type { Sweep, TrialState } from "../types";
 import { PageHeader, StateBadge, stateOf, Swatch } from "../ui";
 import type { Crumb } from "../ui";
 import { Edit } from "./edit";
 import { Objective } from "./objective";
+import { Size, useSizes } from "./sizes";
 import { trialCount } from "./subject";
 import type { Subject } from "./subject";
 
@@ -60,6 +63,7 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
   const { total = 0, left_ms: left } = subject;
   const done = trials.finished + trials.pruned;
   const rest = total - done - trials.running;
+  const sizes = useSizes(subject.kind === "experiment" ? [] : [subject]);
   return (
     <div class="progress">
       <strong>{done >= total ? count(trialCount(subject), noun)
@@ -75,6 +79,7 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
         : <span class="quiet">{span((end ?? Date.now()) - start)}</span>}
       {left === undefined || waiting !== undefined ? null
         : <span>about {span(Math.max(1000, left))} left</span>}
+      <span class="quiet"><Size of={sizes[subject.id]} after=" on disk" /></span>
     </div>
   );
 }
@@ -100,6 +105,21 @@ function useCrumbs({ kind, id }: Subject): Crumb[] {
   return data ?? top;
 }
 
+/** What its star and note need; undefined for an experiment and in a report. */
+function useTags({ kind, id }: Subject): Parameters<typeof Notes>[0] | undefined {
+  const [version, setVersion] = useState(0);
+  const isRun = kind !== "experiment" && window.winnowReport === undefined;
+  const { data } = useLoad(async (signal) => (isRun ? await getRun(id, signal) : undefined),
+    [id, version]);
+  const allowed = useExperimentRights(data === undefined ? [] : [data.info.experiment_id]);
+  return data && { run: data.info.run_id,
+    tags: Object.fromEntries((data.data.tags ?? []).map(({ key, value }) => [key, value])),
+    fixed: !allowed("edit") || data.info.lifecycle_stage === "deleted",
+    onChange: () => {
+      setVersion((before) => before + 1);
+    } };
+}
+
 function LoggedLinks({ subject: { kind, id, experiment_id = "" } }: { subject: Subject }):
 JSX.Element {
   return kind === "run" ? <a class="button" href={linkTo(["runs", id])}>Parent run</a>
@@ -110,6 +130,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
   const { act, said } = useAct();
   const [edits, setEdits] = useState(false);
   const crumbs = useCrumbs(subject);
+  const tagged = useTags(subject);
   const state = stateOf(subject);
   const isMatrix = subject.kind === "matrix";
   const rights = useSweepRights(subject.logged ? undefined : subject.first_cell ?? subject.id);
@@ -133,6 +154,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
   return (
     <PageHeader title={subject.name} crumbs={crumbs}
       badges={subject.kind === "experiment" ? <span class="badge">experiment</span> : <>
+        {tagged && <Star {...tagged} starred={tagged.tags[STAR] === "true"} act={act} />}
         <StateBadge state={state} />
         {state === "running" ? null : <span class="quiet">{subject.waiting ?? subject.cause}</span>}
         {subject.next === undefined ? null
@@ -143,6 +165,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
       <div class="sweep-facts"><Progress subject={subject} />
         {isMatrix ? null : <Objective subject={subject} />}</div>
       {subject.logged || isMatrix ? null : <Allocation subject={subject} />}
+      {tagged && <Notes {...tagged} bare />}
       {said}
       {edits ? <Edit sweep={subject} onClose={() => {
         setEdits(false);

@@ -12,7 +12,10 @@ import { HowToLog } from "../experiments/getting_started";
 import type { Experiment, Run, RunPage } from "../experiments/types";
 import { Failure } from "../failure";
 import { count, digits, exact, time } from "../format";
+import { StarMark } from "../run/star";
 import { Scroll } from "../scroll";
+import { Size, useSizes } from "../sweep/sizes";
+import type { Sizes } from "../sweep/sizes";
 import { useWaiting } from "../sweep/waiting";
 import type { Sweep } from "../types";
 import { Card, Empty, Loading, PageHeader, StateBadge, stateOf, useListing } from "../ui";
@@ -25,6 +28,7 @@ const EXPERIMENTS_LISTED = 12;
 
 interface ListedSweep extends Sweep {
   internal?: boolean;
+  starred?: boolean;
   experiment_id?: string;
 }
 
@@ -34,6 +38,7 @@ interface Entry {
   name: string;
   origin: "" | "logged" | "internal" | "matrix";
   state: string;
+  starred: boolean;
   experiment: string;
   children: number;
   failed: number;
@@ -44,7 +49,7 @@ interface Entry {
 
 function sweepEntry(sweep: ListedSweep): Entry {
   const { id, name, trials, best } = sweep;
-  return { id, name,
+  return { id, name, starred: sweep.starred === true,
     origin: sweep.internal === true ? "internal" : sweep.cells === undefined ? "" : "matrix",
     state: sweep.deleted === true ? "deleted" : stateOf(sweep),
     experiment: sweep.experiment_id ?? "0", start: sweep.start_time, failed: trials.failed,
@@ -58,23 +63,27 @@ function sweepEntry(sweep: ListedSweep): Entry {
 function parentEntry(run: Run): Entry {
   return { id: run.run_id, name: nameOf(run), origin: "logged", state: stateOf(run),
     experiment: run.experiment_id, start: run.start_time, children: run.children, failed: 0,
-    best: run.best === undefined ? undefined : bestContent(run.best), cause: undefined };
+    best: run.best === undefined ? undefined : bestContent(run.best), cause: undefined,
+    starred: run.starred === true };
 }
 
 /** A logged run whose process was killed stays RUNNING, so only sweeps are moved to the top. */
 function byRelevance(entries: Entry[]): Entry[] {
   const live = ({ state, origin }: Entry): number =>
     Number((state === "running" || state === "waiting") && origin !== "logged");
-  return entries.toSorted((a, b) => live(b) - live(a) || (b.start ?? 0) - (a.start ?? 0));
+  return entries.toSorted((a, b) => live(b) - live(a) || Number(b.starred) - Number(a.starred) ||
+    (b.start ?? 0) - (a.start ?? 0));
 }
 
-function Line({ entry, experiment }: { entry: Entry; experiment: string }): JSX.Element {
+function Line({ entry, experiment, sizes }:
+{ entry: Entry; experiment: string; sizes: Sizes | undefined }): JSX.Element {
   const { best, origin } = entry;
   return (
     <tr>
       <td class="tick"><CompareBox id={entry.id} name={entry.name} /></td>
       <th scope="row" class="words">
         <a href={linkTo(["sweeps", entry.id])}>{entry.name}</a>
+        {entry.starred ? <> <StarMark /></> : null}
         {origin === "" ? null : <> <span class="badge">{origin}</span></>}
         {entry.cause === undefined ? null : <div class="cause quiet">{entry.cause}</div>}
       </th>
@@ -85,6 +94,7 @@ function Line({ entry, experiment }: { entry: Entry; experiment: string }): JSX.
       <td class="words" title={best?.detail}>
         {best?.href === undefined ? best?.text : <a href={best.href}>{best.text}</a>}</td>
       <td class="words"><a href={linkTo(["experiments", entry.experiment])}>{experiment}</a></td>
+      <td class="number"><Size of={sizes} /></td>
       <td class="quiet">{time(entry.start)}</td>
     </tr>
   );
@@ -93,13 +103,15 @@ function Line({ entry, experiment }: { entry: Entry; experiment: string }): JSX.
 function Entries({ entries, experiments }: { entries: Entry[]; experiments: Experiment[] }):
 JSX.Element {
   const names = new Map(experiments.map(({ id, name }) => [id, name]));
+  const sizes = useSizes(entries);
   return (
     <>
       <Scroll label="sweeps"><table class="rows">
         <thead><tr><td /><th>Name</th><th>State</th><th class="number">Runs</th><th>Best</th>
-          <th>Experiment</th><th>Started</th></tr></thead>
+          <th>Experiment</th><th class="number">Size</th><th>Started</th></tr></thead>
         <tbody>{entries.map((entry) => (
-          <Line key={entry.id} entry={entry} experiment={names.get(entry.experiment) ?? "…"} />
+          <Line key={entry.id} entry={entry} experiment={names.get(entry.experiment) ?? "…"}
+            sizes={sizes[entry.id]} />
         ))}</tbody>
       </table></Scroll>
       {entries.some(({ best }) => best?.text.endsWith("*") === true)

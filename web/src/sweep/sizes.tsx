@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+// The disk use of sweeps. The server visits every trial for it, so it is asked for seldom.
+import type { JSX } from "preact";
+import { useAnswer } from "../answer";
+import { bytes } from "../format";
+
+const POLL_MS = 60_000;
+
+export interface Sizes {
+  size: number;
+  artifacts: number;
+  logs: number;
+}
+
+/** By id. Asks again when a state changes, and from time to time while one is running. */
+export function useSizes(sweeps: { id: string; state: string }[]): Record<string, Sizes> {
+  const states = sweeps.map(({ state }) => state);
+  const asks = sweeps.length > 0 && window.winnowReport === undefined;
+  return useAnswer<Record<string, Sizes>>(asks ? "sizes" : undefined,
+    { runs: sweeps.map(({ id }) => id).join() }, states.includes("running") ? POLL_MS : 0,
+    states.join()).data ?? {};
+}
+
+export function Size({ of, after = "" }: { of: Sizes | undefined; after?: string }):
+JSX.Element | null {
+  return of === undefined ? null : (
+    <span title={`${bytes(of.artifacts)} of artifacts, with identical files counted once, and ` +
+      `${bytes(of.logs)} of logs`}>{bytes(of.size)}{after}</span>
+  );
+}
