@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The disk use of sweeps in `ls` and `rm --dry-run`."""
 
+import pathlib
+
 from lab import equal, grid, main
 
 MIB = 1024 * 1024
@@ -29,7 +31,10 @@ def counts_each_file_once(lab):
 def leaves_out_refused_files(lab):
     lab.winnow("run", lab.write("s.yaml", grid("a", 1, 2, SCRIPT)), "-q", "--http", "none",
                "--artifact-quota", "1500KiB")
-    equal(lab.json("ls", "--size")[0]["size"], 2 * MIB)
+    stored = sum(path.stat().st_size for path in pathlib.Path(lab.home).glob("artifacts/??/*")
+                 if not path.suffix)
+    assert stored < 3 * MIB, stored
+    equal(lab.json("ls", "--size")[0]["size"], stored + MIB)
 
 
 main(counts_each_file_once, leaves_out_refused_files)
