@@ -26,7 +26,7 @@ before(async () => {
 });
 
 test("a sweep and a matrix have a star, a note and a size, and their trials neither", async () => {
-  for (const name of ["old", "both"]) {
+  for (const name of ["both", "old"]) {
     await open(`sweeps/${name}`);
     await star();
     await button("Add note").click();
