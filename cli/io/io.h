@@ -53,8 +53,7 @@
       "maximum jobs waiting in the queue (default: no limit)")                         \
     X(BEFORE, "before", 0, "COMMAND",                                                  \
       "shell command to run first in each job, such as 'module load cuda'")            \
-    X(IMAGE, "image", 0, "IMAGE",                                                      \
-      "container image for Kubernetes jobs")                                           \
+    X(IMAGE, "image", 0, "IMAGE", "container image for Kubernetes jobs")               \
     X(BASE, "base", 0, "PATH[:TAG]", "base image, as an OCI directory or tar file")    \
     X(PYTHON_ENV, "python-env", 0, "DIR", "Python environment to add to the image")    \
     X(HOSTS, "hosts", 0, "LIST",                                                       \
@@ -121,7 +120,7 @@
       "measure artifacts and logs, also in a large home or for -o")                    \
     X(COLUMNS, "columns", 0, "NAMES",                                                  \
       "columns to show, in order, such as lr,value,cause")                             \
-    X(ALL_METRICS, "all-metrics", 0, NULL, "include the latest value of every metric") \
+    X(ALL_METRICS, "all-metrics", 0, NULL, "include the result of every metric")       \
     X(TOP, "top", 'k', "N", "show the N best trials, with their gap to the best")      \
     X(REPEATS, "repeats", 0, "N", "additional runs of each trial (default 5)")         \
     X(COMMAND, "command", 0, NULL, "print only the shell command of the trial")        \

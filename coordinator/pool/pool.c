@@ -382,7 +382,7 @@ static void deal_all(const struct deal *deal, const struct pools *pools)
 
 /* ---- asking for more ---- */
 
-static size_t live_jobs(const struct pool *pool, struct mono now)
+size_t pool_live_jobs(const struct pool *pool, struct mono now)
 {
     size_t live = 0;
     for (size_t i = 0; i < pool->jobs.len; i++) {
@@ -426,7 +426,7 @@ static bool is_of_use(const struct pool *pool)
 
 static bool may_ask(const struct pool *pool, struct mono now)
 {
-    size_t live = live_jobs(pool, now);
+    size_t live = pool_live_jobs(pool, now);
     return !pool->busy && (!pool->unused || pool->undelivered > 0)
            && !has_failed_too_often(pool) && pool->stopped == NULL && !pool->leaving
            && !mono_before(now, pool->not_before) && live < pool->spec->max_jobs
@@ -591,7 +591,7 @@ static void mark_lost(const struct pool *pool, const struct deal *deal)
         needed = needed || (serves(pool, &deal->needs[i]) && deal->left[i] > 0);
     }
     if (!needed || pool->stopped != NULL || pool->unused
-        || live_jobs(pool, deal->now) < pool->spec->max_jobs) {
+        || pool_live_jobs(pool, deal->now) < pool->spec->max_jobs) {
         return;
     }
     for (size_t i = 0; i < pool->jobs.len; i++) {
@@ -727,77 +727,4 @@ bool pools_mark_dirty(const struct pools *pools)
         }
     }
     return false;
-}
-
-static bool is_disconnected(const struct pool_job *job)
-{
-    return job->state == JOB_RUNS && job->spoke && !job->connected;
-}
-
-bool pool_job_gets_grace(struct pool_job *job, struct mono now)
-{
-    bool gets = is_disconnected(job) && !job->leaving && !job->has_had_grace
-                && mono_diff_ms(now, job->silent_since) < POOL_REPLACE_MS;
-    job->has_had_grace |= gets;
-    return gets;
-}
-
-/* Elsewhere, an agent that is gone has left its results in a shared directory. */
-static bool keeps_results(const struct pool *pool)
-{
-    return (pool->features & POOL_SHARES_FILES) == 0 && !pool->leaving;
-}
-
-bool pool_awaits_agent(const struct pool *pool, struct mono now)
-{
-    bool awaits = pool->undelivered > 0 && pool->fails == 0 && pool->limit == NULL
-                  && pool->stopped == NULL && !mono_before(now, pool->not_before)
-                  && (pool->busy || live_jobs(pool, now) < pool->spec->max_jobs);
-    for (size_t i = 0; i < pool->jobs.len && !awaits; i++) {
-        const struct pool_job *job = pool->jobs.ptr[i];
-        awaits =
-            (is_disconnected(job) || (job->delivers && !job->spoke && !job->refused))
-            && !job->unreachable && pool->poll_error == NULL
-            && mono_diff_ms(now, job->silent_since) < POOL_REPLACE_MS;
-        awaits |= job->returned_at.ns != 0
-                  && mono_diff_ms(now, job->returned_at) < POOL_OFFER_MS;
-    }
-    return awaits && keeps_results(pool);
-}
-
-bool pool_has_lost_agent(const struct pool *pool, struct mono now)
-{
-    bool found = false;
-    for (size_t i = 0; i < pool->jobs.len && !found; i++) {
-        const struct pool_job *job = pool->jobs.ptr[i];
-        found =
-            is_disconnected(job) && mono_diff_ms(now, job->lost_at) < POOL_OUTAGE_MS;
-    }
-    return found && keeps_results(pool);
-}
-
-void pool_job_seen(
-    struct pool *pool, struct pool_job *job, bool connected, bool busy, struct mono now)
-{
-    if (job->connected && !connected) { /* it may have ended with its agent */
-        pool->look_ms = POOL_LOOK_MS_MIN;
-        pool->look_at = now;
-        job->silent_since = job->lost_at = now;
-    }
-    if (connected && !job->connected && job->unreachable) {
-        job->unreachable = false;
-        mem_free(mem_take(&job->words));
-    }
-    if (connected && !job->connected && (job->spoke || job->delivers)) {
-        job->returned_at = now;
-    }
-    job->has_had_grace &= !connected;
-    job->started = job->started || connected;
-    if (busy && !job->worked) {
-        pool->fails = 0;
-    }
-    job->connected = connected;
-    job->seen = job->seen || connected;
-    job->busy = busy;
-    job->worked = job->worked || busy;
 }

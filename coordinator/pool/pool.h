@@ -41,6 +41,8 @@ struct pool_spec;
 #define POOL_TICK_MS     ((int64_t)500)
 /* A cancellation is repeated after this time if the job is still listed. */
 #define POOL_TOLD_MS ((int64_t)60 * MS_PER_S)
+/* Polls stay frequent for this long after it. */
+#define POOL_ENDING_MS ((int64_t)20 * MS_PER_S)
 /* Pending jobs that are not needed are cancelled after this time. */
 #define POOL_SURPLUS_MS ((int64_t)5 * MS_PER_S)
 /* A running job whose agent has been gone this long no longer covers a waiting trial
@@ -233,6 +235,11 @@ void pools_handle_response(struct pools *pools,
 /* Whether the job is listed as running although its agent or its host has stopped
  * responding. */
 bool pool_job_is_lost(const struct pool_job *job, struct mono now);
+
+/* Those that count towards max_jobs. */
+size_t pool_live_jobs(const struct pool *pool, struct mono now);
+
+/* ---- pool_agents.c ---- */
 
 /* Whether the job's trials are to wait a little longer for it, now that the first of
  * the pool's agents has come after an outage. True only once for each loss. */

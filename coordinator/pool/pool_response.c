@@ -109,7 +109,8 @@ static void end_job(struct pool *pool,
         fail(pool, false, now);
         cause = mem_printf("ended before its agent came%s%s",
                            words[0] != '\0' ? ": " : "", words);
-    } else if (job->seen && !job->worked && pool->wanted && !pool->trials_wait && !ended_in_outage(job)) {
+    } else if (job->seen && !job->worked && pool->wanted && !pool->trials_wait
+               && !ended_in_outage(job)) {
         fail(pool, false, now);
         pool->is_used_up = (pool->features & POOL_RUNS_STEPS) != 0;
         cause = mem_strdup(
@@ -238,6 +239,17 @@ static void job_found(struct pool *pool,
     }
 }
 
+/* A command waits for its cancelled jobs before it exits. */
+static bool has_ending_job(const struct pool *pool, struct mono now)
+{
+    bool found = false;
+    for (size_t i = 0; i < pool->jobs.len && !found; i++) {
+        const struct pool_job *job = pool->jobs.ptr[i];
+        found = job->told && mono_diff_ms(now, job->told_at) < POOL_ENDING_MS;
+    }
+    return found;
+}
+
 static void on_look_response(struct pool *pool,
                              const struct pool_answer *answer,
                              struct mono now,
@@ -262,7 +274,9 @@ static void on_look_response(struct pool *pool,
             job_missed(pool, job, now, out);
         }
     }
-    pool->look_ms = pool->look_ms > 0 ? pool->look_ms : POOL_LOOK_MS_MIN;
+    if (pool->look_ms == 0 || has_ending_job(pool, now)) {
+        pool->look_ms = POOL_LOOK_MS_MIN;
+    }
     pool->look_at = mono_add_ms(now, pool->look_ms);
 }
 

@@ -147,7 +147,7 @@ class SshHost(Host):
     def left(self):
         """The files and processes that a freshly installed host does not have."""
         places = {"/var/tmp": self.var_tmp, "~": self.home,
-                  "/tmp": f"/proc/{self.system.pid}/root/tmp"}
+                  "/tmp": os.path.join("/proc", str(self.system.pid), "root", "tmp")}
         return ([f"{name}/{entry}" for name, path in places.items() for entry in os.listdir(path)]
                 + [line for line in self.processes().values() if line and "sshd" not in line])
 

@@ -111,14 +111,15 @@ static void it_is_closed_by_default(void **state)
                          ERR_OK);
 }
 
-/* LOGGED_MODEL_VERSION matches a digest in hidden rows, and returns a visible model. */
+/* LOGGED_MODEL_VERSION matches a digest in hidden rows, and returns a visible model.
+ * DELETIONS only invalidates caches. */
 static void only_known_statements_bypass_the_views(void **state)
 {
-    static const char *const known[] = { "TABLE_NAMES",         "EXPERIMENT_OF_RUN",
-                                         "EXPERIMENT_OF_SWEEP", "EVENT_LAST",
-                                         "EVENT_TIME",          "EVENT_MARK",
-                                         "SWEEP_STATES",        "DATASETS_OF",
-                                         "LOGGED_MODEL_VERSION" };
+    static const char *const known[] = { "TABLE_NAMES",          "EXPERIMENT_OF_RUN",
+                                         "EXPERIMENT_OF_SWEEP",  "EVENT_LAST",
+                                         "EVENT_TIME",           "EVENT_MARK",
+                                         "SWEEP_STATES",         "DATASETS_OF",
+                                         "LOGGED_MODEL_VERSION", "DELETIONS" };
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(statements); i++) {
         const char *text = statements[i].text;

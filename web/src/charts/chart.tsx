@@ -140,9 +140,10 @@ export function Chart({ metric, shared }: { metric: string; shared: Shared }): J
   const [log, enlarged] = [namesIn("log").includes(metric), namesIn("big").includes(metric)];
   const zoom = zoomOf(metric);
   const stepless = useRef(false);
+  const visible = useVisible(place);
   const { data: curves, error } = useCurves(lines.flatMap((line) => line.runs),
     [...new Set([...metrics, xMetric() ?? metric])],
-    xAxis() === "step" && !stepless.current ? zoom.x : undefined, useVisible(place));
+    xAxis() === "step" && !stepless.current ? zoom.x : undefined, visible);
   const drawn = allOf(curves, metrics);
   stepless.current = drawn.some(isStepless);
   const asBars = zoom.x === undefined && drawn.every(({ points }) => points <= 1);
@@ -162,7 +163,7 @@ export function Chart({ metric, shared }: { metric: string; shared: Shared }): J
         <Switch field="big" metric={metric} label="Enlarge" />
         <Menu {...{ metrics, shared, picture }} />
       </figcaption>
-      {curves === undefined ? <div style={{ height }} aria-busy={error === undefined} />
+      {curves === undefined ? <div style={{ height }} aria-busy={visible && error === undefined} />
         : traces.length === 0 && zoom.x === undefined
           ? <p class="quiet">No shown run has values.</p>
           : asBars ? <Bars traces={traces} label={`values of ${title}`} />

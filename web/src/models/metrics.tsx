@@ -2,6 +2,7 @@
 // The metrics of a logged model or a model version, for a cell of a table.
 import type { JSX } from "preact";
 import { get, getTracking } from "../api";
+import { byName } from "../format";
 import { useLoad } from "../load";
 import { unlessMissing } from "../run/tracked";
 import type { RunDetails } from "../types";
@@ -30,7 +31,7 @@ export function lastValues(metrics: ModelMetric[] = []): Named[] {
 export function MetricList({ values }: { values: Named[] }): JSX.Element {
   const lines = values.filter(([name]) => !name.startsWith("system/"))
     .toSorted(([a], [b]) => Number(a.includes("/")) - Number(b.includes("/")) ||
-      a.localeCompare(b, "en", { numeric: true }))
+      byName(a, b))
     .map(([name, value]) => (
       <div key={name}><span class="quiet">{name}</span> <Value value={value} /></div>));
   return (
