@@ -295,11 +295,12 @@ async function points(browser) {
   const curve = page.locator(".curve canvas").first();
   await curve.waitFor();
   const first = await page.evaluate(() => performance.now());
+  await curve.scrollIntoViewIfNeeded();
   const box = await curve.boundingBox();
   await page.mouse.move(box.x + box.width * 0.4, box.y + 90);
   await page.mouse.down();
   await page.mouse.move(box.x + box.width * 0.5, box.y + 90, { steps: 3 });
-  const answered = page.waitForResponse(/start_step/);
+  const answered = page.waitForResponse(/from_step/);
   const begin = Date.now();
   await page.mouse.up();
   await (await answered).finished();

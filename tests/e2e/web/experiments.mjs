@@ -141,7 +141,8 @@ test("the tree expands three levels, sorts each, and its URL restores it", async
     await button(`Expand ${name}`).click();
   }
   const names = await column("Run");
-  assert.deepEqual(names.slice(1, 6), ["study-a", `trial-${BEST}`, "fold-1", "epoch-0", "fold-0"]);
+  // A parent is sorted by its best child, and the baseline has no loss.
+  assert.deepEqual(names.slice(0, 5), ["study-a", `trial-${BEST}`, "fold-1", "epoch-0", "fold-0"]);
   assert.equal(await page.getByRole("row", { name: /epoch-0/ }).getAttribute("aria-level"), "4");
   await page.reload();
   await link("epoch-0").waitFor();
@@ -157,6 +158,7 @@ test("the keyboard moves, expands, selects and opens", async () => {
   await settled();
   await grid().focus();
   await page.keyboard.press("End");
+  await page.keyboard.press("ArrowUp"); // from the baseline, which has no loss
   await page.keyboard.press("ArrowRight");
   await link(`trial-${BEST}`).waitFor();
   for (const key of ["ArrowDown", "Space", "ArrowDown", "ArrowDown", "Shift+Space", "ArrowUp", "ArrowUp"]) {

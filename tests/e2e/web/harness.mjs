@@ -122,11 +122,19 @@ export async function open(path) {
   }, ["#/no-such-view", `#/${path}`]);
 }
 
+/** Runs in the page. A chart outside the window stays a placeholder, and requests nothing. */
+function isBusy() {
+  return new Promise((resolve) => requestAnimationFrame(() => setTimeout(() =>
+    resolve([...document.querySelectorAll('[aria-busy="true"]')].some((element) => {
+      const { top = 0, bottom = 0 } = element.closest(".curve")?.getBoundingClientRect() ?? {};
+      return top < innerHeight && bottom >= 0;
+    })), 20)));
+}
+
 /** Waits until the view has loaded and drawn everything that it requested. */
 export async function settled() {
   for (let idle = 0; idle < 3;) {
-    const busy = await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() =>
-      setTimeout(() => resolve(document.querySelector('[aria-busy="true"]') !== null), 20))));
+    const busy = await page.evaluate(isBusy);
     idle = busy || pendingRequests.size > 0 ? 0 : idle + 1;
   }
 }

@@ -116,6 +116,8 @@ test("tables and plots are saved as files", async () => {
     assert.equal((await saved(button("PNG").nth(plot))).subarray(1, 4).toString(), "PNG");
   }
   await open("sweeps/digits/3");
+  await page.getByRole("img", { name: "acc over steps" }).locator("canvas").waitFor();
+  await button("Add a metric to acc, or save it").click();
   assert.match((await saved(button("SVG").first())).toString(), /<path/);
 });
 
@@ -286,7 +288,7 @@ test("a run beside the best, its children, notes and tags", async () => {
   await page.getByRole("cell", { name: "2 ± 1" }).waitFor();
   await page.getByRole("button", { name: "Add note" }).click();
   await page.getByLabel("notes").fill("look at this " + HOSTILE);
-  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("button", { name: "Save", exact: true }).click();
   await page.getByText("look at this <img").waitFor();
   await page.getByLabel("tag name").fill("team");
   await page.getByLabel("tag value").fill("blue");
@@ -334,7 +336,7 @@ test("a logged run: ancestors, children, datasets, models and images", async () 
   await card("Metrics").getByText("∞").waitFor();
   assert.deepEqual((await card("Child runs").locator("tbody .value").allInnerTexts()).sort(),
     ["0.12345671", "0.12345672"]);
-  assert.deepEqual(await card("Curves").locator("h3").allInnerTexts(), ["loss"]);
+  assert.deepEqual(await card("Charts").locator("h3").allInnerTexts(), ["loss"]);
   assert.equal(await card("Output").count(), 0);
   assert.equal(await page.getByRole("link", { name: "Analyze child runs" }).getAttribute("href"),
     `#/sweeps/${run}`);
@@ -395,7 +397,7 @@ test("the file of a sweep is edited; an error shows its place", async () => {
   await file.fill(text.replace("trials: 60", "trials: 61"));
   await page.getByRole("button", { name: "Check" }).click();
   await page.getByText("Changes budget.trials").waitFor();
-  await page.getByRole("button", { name: "Save" }).click();
+  await page.getByRole("button", { name: "Save", exact: true }).click();
   await file.waitFor({ state: "detached" });
   assert.equal(JSON.parse(winnow("show", "digits", "--revisions", "-o", "json")).length, 2);
 });

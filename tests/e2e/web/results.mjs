@@ -98,7 +98,7 @@ test("a matrix is listed once, and has its table and cells, also in a report", a
     await page.getByLabel("parameter on the x axis").selectOption("lr");
   await page.getByRole("img", { name: /^mean .* by lr on data=4$/ }).waitFor();
   await assertAccessible();
-  await page.getByRole("link", { name: "paper.4.2" }).click();
+  await page.getByRole("link", { name: "paper.4.2", exact: true }).click();
   await page.getByRole("heading", { name: "paper.4.2" }).waitFor();
   winnow("report", "paper", "-o", "paper.html");
   await page.goto(`file://${directory}/paper.html`);
