@@ -50,10 +50,11 @@ def views(winnow: str) -> list[tuple[str, str, int]]:
     finished = json.loads(run(winnow, "trials", "train", "--state", "finished", "-o", "json"))
     best = json.loads(run(winnow, "best", "train", "-o", "json"))["run_id"]
     compared = ",".join([best, *(trial["run_id"] for trial in finished[:2])])
+    lines = ",".join(run_id[:10] for run_id in [best, *(trial["run_id"] for trial in finished[:4])])
     return [
         ("web", "sweeps/train", 785),
         ("slices", "sweeps/train?plot=parameters", 868),
-        ("charts", "sweeps/train?plot=charts", 1000),
+        ("charts", f"sweeps/train?plot=charts&big=val_loss&lines={lines}", 1100),
         ("front", "sweeps/few-terms", 1072),
         ("trial", f"runs/{best}", 886),
         ("compare", f"compare?runs={compared}", 1016),

@@ -160,6 +160,16 @@ static void put_runs(struct result_set *set, size_t limit, json_t *result)
     json_put_bool(result, "truncated", is_cut);
 }
 
+/* The runs have one program, so the first stands for all. */
+static void put_repeated_params(struct store_reader *reader, json_t *result)
+{
+    const json_t *first = json_array_get(json_object_get(result, "runs"), 0);
+    AUTO_REF struct ref ref = ref_find(reader, json_str(first, "run_id"));
+    AUTO_JSON json_t *shown = json_object();
+    put_metrics(reader, shown, ref.run);
+    json_copy_member(shown, "repeated_params", result, "repeated_params");
+}
+
 json_t *query_chart_runs(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_JSON json_t *refs = json_array();
@@ -184,5 +194,6 @@ json_t *query_chart_runs(struct store_reader *reader, struct json_reader *args)
     json_put_str(result, "goal", goal_name(set.choice.goal));
     json_put_str(result, "read", objective_read_name(set.read).text);
     put_runs(&set, (size_t)limit, result);
+    put_repeated_params(reader, result);
     return result;
 }

@@ -336,7 +336,8 @@ test("a logged run: ancestors, children, datasets, models and images", async () 
   await card("Metrics").getByText("∞").waitFor();
   assert.deepEqual((await card("Child runs").locator("tbody .value").allInnerTexts()).sort(),
     ["0.12345671", "0.12345672"]);
-  assert.deepEqual(await card("Charts").locator("h3").allInnerTexts(), ["loss"]);
+  await card("Charts").getByRole("heading", { name: "loss", exact: true }).waitFor();
+  await card("Charts").getByRole("heading", { name: "score", exact: true }).waitFor();
   assert.equal(await card("Output").count(), 0);
   assert.equal(await page.getByRole("link", { name: "Analyze child runs" }).getAttribute("href"),
     `#/sweeps/${run}`);

@@ -27,6 +27,8 @@ export interface ChartRuns {
   goal?: string;
   read?: string;
   truncated?: boolean;
+  /** Metrics that only repeat a parameter, and get a chart only in a search. */
+  repeated_params?: string[] | undefined;
 }
 
 /** One run, or the mean of several. */
@@ -61,14 +63,21 @@ export async function runsOf(run: RunDetails & { isParent?: boolean }, name: str
   const configuration = { run_id: run.run_id, name };
   const row = (one: RunDetails, label: string): ChartRun => ({ run_id: one.run_id, name: label,
     outcome: outcomeOf(one), params: { ...run.params, ...one.params }, configuration,
-    value: own(one.metrics, run.objective ?? ""), shown: true });
+    value: own(one.metrics, run.objective ?? run.mean_of ?? ""), shown: true });
   if (run.repeated === true || run.folds !== undefined) {
     const children = await get<RunDetails[]>("runs",
       { parent: run.run_id, limit: 1000, first_run: 1 }, signal);
     const runs = children.filter((child) => child.lifecycle_stage !== "deleted" &&
       (run.repeated !== true || child.kind !== "run"));
-    return { runs: runs.map((child) => row(child, nameOf(child))),
-      metric: run.objective ?? run.mean_of };
+    const rows = runs.map((child) => row(child, nameOf(child)));
+    const metric = run.objective ?? run.mean_of;
+    if (run.repeated === true || Object.keys(run.metrics ?? {}).length === 0) {
+      return { runs: rows, metric };
+    }
+    // The parent's own metrics are not one of its folds.
+    const folds = { run_id: rows[0]?.run_id ?? "", name: `folds of ${name}` };
+    return { metric,
+      runs: [row(run, name), ...rows.map((one) => ({ ...one, configuration: folds }))] };
   }
   if (run.isParent === true) {
     const below = await get<ChartRuns>("chart-runs", { of: run.run_id, limit: PARENT_RUNS }, signal)
@@ -84,6 +93,13 @@ export async function runsOf(run: RunDetails & { isParent?: boolean }, name: str
 
 export function hasSeeds(runs: ChartRun[]): boolean {
   return new Set(runs.map(({ configuration }) => configuration.run_id)).size < runs.length;
+}
+
+/** Top-level runs without parameters look alike only because nothing is known about them. */
+export function startsGrouped(runs: ChartRun[]): boolean {
+  const ids = new Set(runs.map(({ run_id }) => run_id));
+  return hasSeeds(runs) && runs.some(({ params, configuration }) =>
+    Object.keys(params).length > 0 || !ids.has(configuration.run_id));
 }
 
 export function varyingParams(runs: ChartRun[]): string[] {

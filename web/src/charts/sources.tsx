@@ -73,13 +73,13 @@ export function RunCharts({ runs, live }: { runs: Chosen[]; live: boolean }): JS
     // Values of different metrics cannot be compared. The compared runs keep their positions.
     const all = parts.flatMap((part) => part.runs.map((run) =>
       (part.metric === metric ? run : { ...run, value: undefined })));
-    return { metric, runs: all.sort((a, b) => Number(b.shown) - Number(a.shown)) };
+    return { metric, runs: all.sort((a, b) => Number(b.shown) - Number(a.shown)),
+      repeated_params: runs[0]?.repeated_params?.filter((name) =>
+        runs.every((run) => run.repeated_params?.includes(name))) };
   }, [JSON.stringify(runs.map(({ run_id, state, status }) => [run_id, state, status]))],
   live ? LIVE_MS : 0);
-  const repeated = runs[0]?.repeated_params?.filter((name) =>
-    runs.every((run) => run.repeated_params?.includes(name)));
   return error !== undefined ? <Failure error={error} /> : data === undefined ? null : (
-    <Workspace source={data} apart={runs.length === 1} omitted={repeated} order={() =>
+    <Workspace source={data} apart={runs.length === 1} order={() =>
       data.metric !== undefined && <p class="quiet">Values of {data.metric}</p>} />
   );
 }

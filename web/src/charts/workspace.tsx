@@ -10,7 +10,8 @@ import { Card, Loading, seriesColor, SERIES, useDarkMode } from "../ui";
 import type { ShownLine } from "./chart";
 import { useMetricNames } from "./data";
 import { RunList, SHOWN_MAX } from "./run_list";
-import { hasSeeds, linesOf, NO_GROUPS, PARAM_PREFIX, SEEDS, varyingParams } from "./runs";
+import { hasSeeds, linesOf, NO_GROUPS, PARAM_PREFIX, SEEDS, startsGrouped, varyingParams }
+  from "./runs";
 import type { ChartRuns, Line } from "./runs";
 import { Sections } from "./sections";
 import { METRIC_PREFIX, smoothingWeight, xAxis } from "./view";
@@ -70,21 +71,19 @@ interface Props {
   source: ChartRuns;
   /** Seeds and folds start as lines of their own. */
   apart?: boolean;
-  /** Metrics that get no chart. */
-  omitted?: string[] | undefined;
   /** Controls for the order of the runs. */
   order?: (names: string[]) => ComponentChildren;
 }
 
-export function Workspace({ source, apart = false, omitted = [], order }: Props):
-JSX.Element | null {
+export function Workspace({ source, apart = false, order }: Props): JSX.Element | null {
   const { runs, metric: objective } = source;
+  const omitted = field("find") === "" ? source.repeated_params ?? [] : [];
   const varying = useMemo(() => varyingParams(runs), [runs]);
   const groupings = [[NO_GROUPS, "No groups"],
     ...hasSeeds(runs) ? [[SEEDS, "Seeds and folds"]] : [],
     ...varying.map((name) => [PARAM_PREFIX + name, name])];
   const grouping = groupings.find(([one]) => one === field("grouped"))?.[0] ??
-    (hasSeeds(runs) && !apart ? SEEDS : NO_GROUPS);
+    (startsGrouped(runs) && !apart ? SEEDS : NO_GROUPS);
   const all = useMemo(() => linesOf(runs, grouping, SERIES), [runs, grouping]);
   const [hovered, setHovered] = useState("");
   const lines = useMemo(() => colored(all, shownOf(all), hovered || field("focus")),

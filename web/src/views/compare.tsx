@@ -19,6 +19,16 @@ const LIVE_MS = 3000;
 const isLive = ({ runs }: Pick<Comparison, "runs">): boolean =>
   runs.some((run) => ["running", "queued", "waiting"].includes(stateOf(run)));
 
+/** The table names the files that differ, and this command shows their lines. */
+function CodeHint({ runs: [first, ...others] }: { runs: ComparedRun[] }): JSX.Element | null {
+  const codeOf = (run: ComparedRun | undefined): string => JSON.stringify(run?.setup.code ?? {});
+  const other = others.find((run) => codeOf(run) !== codeOf(first) && codeOf(run) !== "{}");
+  return first === undefined || other === undefined || codeOf(first) === "{}" ? null : (
+    <p class="quiet">The code differs. For a diff, run{" "}
+      <code>winnow project {first.run_id.slice(0, 8)} {other.run_id.slice(0, 8)}</code></p>
+  );
+}
+
 function Notices({ given, failures }: { given: number; failures: Comparison["failures"] }):
 JSX.Element {
   return (
@@ -75,6 +85,7 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
             ? <ComparedParents ids={ids} {...table} /> : null}
           <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}>
             <ComparisonTable {...table} />
+            <CodeHint runs={runs} />
           </Card>
           <RunCharts runs={runs} live={live} />
           {served ? <ComparedImages {...{ runs, search, live }} /> : null}
