@@ -25,7 +25,7 @@ target_link_libraries(store_verify PUBLIC store packages)
 
 add_module(store . access access/endpoints journal query query/browse query/lineage query/logged query/results track track/audit)
 target_sources(store PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/migrations.c")
-target_link_libraries(store PUBLIC checks findings analysis pruners samplers core base base_sys PRIVATE figure PkgConfig::sqlite PkgConfig::zlib PkgConfig::sodium)
+target_link_libraries(store PUBLIC checks findings analysis pruners samplers core base base_sys PRIVATE figure packages PkgConfig::sqlite PkgConfig::zlib PkgConfig::sodium)
 
 add_module(bucket s3)
 target_link_libraries(bucket PUBLIC base base_sys packages store)

@@ -20,7 +20,6 @@ MANY_RUNS = [
     "runs --tree -n 100 --filter metrics.m0>0.9999",
     "ls",
     "best last",
-    "table last --by kernel",
     "export last",
 ]
 LONG_CURVES = [

@@ -77,6 +77,14 @@ static void put_last_line(struct store_reader *reader, json_t *trial, struct stm
     }
 }
 
+static void put_title(struct db *db, json_t *trial, uint64_t run)
+{
+    struct stmt *row = stmt_of(db, SQL_TRIAL_TITLE, run);
+    while (stmt_next(row)) {
+        put_col_text(trial, "title", row, 0);
+    }
+}
+
 static void push_trial_row(struct subject *subject, uint64_t number, json_t *rows)
 {
     struct store_reader *reader = subject->reader;
@@ -84,6 +92,10 @@ static void push_trial_row(struct subject *subject, uint64_t number, json_t *row
     size_t before = json_array_size(rows);
     subject_push_trial(subject, key, rows);
     json_t *trial = json_array_get(rows, before);
+    if (trial != NULL) {
+        put_star(&reader->db, trial, key);
+        put_title(&reader->db, trial, key);
+    }
     struct stmt *row = stmt_of(&reader->db, SQL_ROW_LOG, key);
     if (trial != NULL && stmt_next(row)) {
         if (col_u32(row, COL_ATTEMPTS) > 0) {

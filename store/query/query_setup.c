@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* query_setup.c – the `setup` query: what a trial ran with, apart from its parameters.
  * Each of `arguments`, `config`, `code` and `libraries` has texts by name, so that runs
- * can be compared row by row. A sweep has the setup of its best trial. */
+ * can be compared row by row. A sweep has the setup of its best trial. The query
+ * `code_file` gives the text of one of its files. */
 #include "base/ascii.h"
 #include "base/sys/fsx.h"
 #include "core/config/config.h"
+#include "package/manifest.h"
 #include "store/query/budget.h"
 #include "store/query/code_versions.h"
 #include "store/query/query_matrix.h"
 #include "store/query/subject.h"
 
 #define CONFIG_BYTES_MAX ((size_t)1024 * 1024)
+#define CODE_BYTES_MAX   ((size_t)1024 * 1024)
 
 /* Not a negative number. */
 static bool is_option(const char *word)
@@ -131,19 +134,75 @@ put_setup(struct store_reader *reader, const struct ref *trial, json_t *setup)
                              json_text(tags, TAG_CODE_LIBRARIES)));
 }
 
-json_t *query_setup(struct store_reader *reader, struct json_reader *args)
+/* Its `run` is 0 for a logged run, and for a sweep without a best trial. */
+static struct ref find_trial(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_REF struct ref ref = ref_find(reader, json_read_str(args, "run"));
-    json_t *setup = json_object();
+    uint64_t trial = ref.kind != RUN_CLIENT ? ref.run : 0;
     if (db_ok(&reader->db) && ref.kind == RUN_SWEEP) {
         AUTO_STANDINGS struct standings standings = sweep_standings(reader, ref.run, 1);
         const struct standing *best = standings_best(&standings);
-        if (best != NULL) {
-            AUTO_REF struct ref trial = ref_load(reader, best->run);
-            put_setup(reader, &trial, setup);
-        }
-    } else if (db_ok(&reader->db) && ref.kind != RUN_CLIENT) {
-        put_setup(reader, &ref, setup);
+        trial = best != NULL ? best->run : 0;
+    }
+    return trial != 0 ? ref_load(reader, trial) : (struct ref){ .run = 0 };
+}
+
+json_t *query_setup(struct store_reader *reader, struct json_reader *args)
+{
+    AUTO_REF struct ref trial = find_trial(reader, args);
+    json_t *setup = json_object();
+    if (db_ok(&reader->db) && trial.run != 0) {
+        put_setup(reader, &trial, setup);
     }
     return setup;
+}
+
+/* Whether the package has the file with a hash that begins with `version`. */
+static bool read_packaged(const char *home,
+                          const char *package,
+                          const char *path,
+                          const char *version,
+                          struct strbuf *out)
+{
+    struct blob_hash hash;
+    CLEANUP(manifest_fini) struct manifest manifest = { .place = NULL };
+    if (!blob_hash_parse(str_from(package), &hash)) {
+        return false;
+    }
+    AUTO_FREE char *blobs = fsx_path_join(home, BLOB_FOLDER);
+    AUTO_FREE char *tar = blob_path(blobs, &hash);
+    struct err err = { 0 };
+    bool is_read = manifest_read_package(tar, &manifest, &err) == ERR_OK;
+    for (size_t i = 0; is_read && i < manifest.entries.len; i++) {
+        const struct manifest_entry *entry = &manifest.entries.ptr[i];
+        if (strcmp(entry->path, path) == 0
+            && str_starts(str_from(entry->hash.hex), str_from(version))) {
+            return manifest_read_file(&manifest, entry, out, &err) == ERR_OK;
+        }
+    }
+    return false;
+}
+
+/* Only a file that `setup` lists as code, from a package of the sweep. */
+json_t *query_code_file(struct store_reader *reader, struct json_reader *args)
+{
+    AUTO_REF struct ref trial = find_trial(reader, args);
+    const char *path = text_or(json_read_str(args, "path"), "");
+    AUTO_JSON json_t *setup = json_object();
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_BYTES_MAX);
+    if (db_ok(&reader->db) && trial.run != 0) {
+        put_setup(reader, &trial, setup);
+    }
+    const char *version = json_str(json_object_get(setup, "code"), path);
+    bool found = false;
+    struct stmt *row = stmt_of(&reader->db, SQL_SWEEP_PACKAGES, trial.parent);
+    while (version != NULL && !found && stmt_next(row)) {
+        found = read_packaged(reader->home, col_text(row, 0), path, version, &text);
+    }
+    stmt_end(row);
+    json_t *file = json_object();
+    if (found) {
+        json_put(file, "text", json_utf8(strbuf_cstr(&text)));
+    }
+    return file;
 }

@@ -62,8 +62,28 @@ static json_t *measure(struct store_reader *reader, const json_t *runs, bool wit
     return sizes;
 }
 
+/* By the id of each experiment, with its deleted runs. */
+static json_t *measure_experiments(struct store_reader *reader)
+{
+    json_t *each = json_object();
+    for (struct stmt *row = stmt_use(&reader->db, SQL_EXPERIMENT_IDS);
+         stmt_next(row);) {
+        AUTO_JSON json_t *runs = json_array();
+        AUTO_FREE char *id = mem_printf("%lld", (long long)col_i64(row, 0));
+        struct stmt *top = stmt_of(&reader->db, SQL_SIZES_ROOTS, col_u64(row, 0));
+        while (stmt_next(top)) {
+            json_push(runs, json_integer(col_i64(top, 0)));
+        }
+        json_put(each, id, measure(reader, runs, false));
+    }
+    return each;
+}
+
 json_t *query_sizes(struct store_reader *reader, struct json_reader *args)
 {
+    if (json_object_get(args->object, "runs") == NULL) {
+        return measure_experiments(reader);
+    }
     struct str rest = str_from(json_read_str(args, "runs"));
     int64_t together = 0;
     json_read_opt_i64(args, "together", &together);

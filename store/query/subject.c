@@ -457,7 +457,8 @@ subject_columns(struct subject *subject, columns_wanted_fn wanted, void *ctx)
     AUTO_FREE bool *rows = mem_alloc_array(subject->columns.rows + 1, sizeof *rows);
     wanted(ctx, &subject->columns, rows);
     if (subject_is_logged(subject)) {
-        members_read_points(&subject->reader->db, rows, &subject->columns);
+        members_read_points(&subject->reader->db, subject->members, rows,
+                            &subject->columns);
     } else {
         read_points_of_sweep(subject, rows);
     }

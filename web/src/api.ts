@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends requests to the coordinator, or reads the data embedded in a report.
 import { signal } from "@preact/signals";
-import { reported } from "./report";
+import { reported, reportedFile } from "./report";
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 
@@ -122,6 +122,9 @@ export function getTracking<T>(path: string, fields: [string, string][],
 
 /** A file of a run, or its first bytes. */
 export async function getFile(run: string, path: string, bytes?: number): Promise<Blob> {
+  if (window.winnowReport !== undefined) {
+    return reportedFile(window.winnowReport, run, path);
+  }
   const fields = new URLSearchParams({ run_uuid: run, path });
   const headers: Record<string, string> = bytes === undefined ? {}
     : { Range: `bytes=0-${bytes - 1}` };

@@ -131,6 +131,35 @@ function below({ answers }: Report, route: string, parent: string): unknown {
     : { total: runs.length, rows: runs.map((run) => ({ ...run, children: 0 })) });
 }
 
+interface EmbeddedFile {
+  path: string;
+  size: number;
+  base64?: string;
+}
+
+const filesOf = ({ answers }: Report, run: string): EmbeddedFile[] =>
+  (answers[`files ${run}`] ?? []) as EmbeddedFile[];
+
+/** As MLflow's API lists a directory. */
+function listing(report: Report, run: string, directory: string): unknown {
+  const prefix = directory === "" ? "" : directory + "/";
+  const entries = filesOf(report, run).filter(({ path }) => path.startsWith(prefix))
+    .map(({ path, size, base64 }) => {
+      const own = prefix + (path.slice(prefix.length).split("/")[0] ?? "");
+      return [own, { path: own, is_dir: own !== path, file_size: size,
+        is_omitted: base64 === undefined }] as const;
+    });
+  return { files: [...new Map(entries).values()] };
+}
+
+export function reportedFile(report: Report, run: string, path: string): Blob {
+  const content = filesOf(report, run).find((file) => file.path === path)?.base64;
+  if (content === undefined) {
+    throw new Error("A report includes only the best trials' images.");
+  }
+  return new Blob([Uint8Array.from(atob(content), (byte) => byte.charCodeAt(0))]);
+}
+
 /** undefined: the report does not hold it. */
 export function reported(report: Report, encoded: string, fields: URLSearchParams): unknown {
   const path = decodeURIComponent(encoded);
@@ -141,6 +170,9 @@ export function reported(report: Report, encoded: string, fields: URLSearchParam
   }
   if (path === "tree" || path === "keys") {
     return below(report, path, fields.get("parent") ?? "");
+  }
+  if (path === "artifacts/list") {
+    return listing(report, fields.get("run_id") ?? "", fields.get("path") ?? "");
   }
   if (path === "curves") {
     return { curves: (fields.get("runs") ?? "").split(",").map((run_id) =>

@@ -61,6 +61,9 @@ export interface Trial {
   number: number;
   /** Only of logged runs. */
   name?: string;
+  /** What a user has renamed a trial to. */
+  title?: string;
+  starred?: boolean;
   state: TrialState;
   interrupted?: boolean;
   excluded?: boolean;

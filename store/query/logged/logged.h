@@ -68,6 +68,12 @@ struct members *
 members_get(struct store_reader *reader, enum subject_kind kind, uint64_t key);
 void members_destroy(struct members *members);
 
+/* In an experiment, a run has the parameters of the searches above it, except a
+ * search's own winner. This is the next of them; 0: none. `members` may be NULL. */
+uint64_t
+member_inherits_from(struct db *db, const struct members *members, uint64_t run);
+bool param_is_inherited(const char *name);
+
 /* Whether they are logged runs of which none has finished or was pruned. Some programs
  * never end their runs, so the running ones are ranked then. */
 bool members_never_end(const struct members *members);
@@ -143,7 +149,10 @@ void member_key_fini(struct member_key *key);
 /* Sets the space and points of `columns`, which has the members' runs. The space is
  * inferred from the `wanted` rows (NULL: all) and an even sample; other rows have no
  * valid point. */
-void members_read_points(struct db *db, const bool *wanted, struct columns *columns);
+void members_read_points(struct db *db,
+                         const struct members *members,
+                         const bool *wanted,
+                         struct columns *columns);
 
 /* Sentences on what was inferred about the parameters; borrowed like the members. */
 const json_t *members_param_notes(struct db *db, struct members *members);

@@ -140,11 +140,32 @@ static struct value value_of_row(struct stmt *row, const struct filter_key *key)
                : logged_value_of(text_or(key->name, ""), col_text(row, 0));
 }
 
+/* The text of the nearest ancestor that has the parameter; owned. NULL: none has. */
+static char *inherited_param(struct db *db,
+                             const struct members *members,
+                             uint64_t run,
+                             const char *name)
+{
+    while (param_is_inherited(name)
+           && (run = member_inherits_from(db, members, run)) != 0) {
+        struct stmt *row = stmt_of(db, SQL_PARAMS_OF, run);
+        while (stmt_next(row)) {
+            if (strcmp(col_text(row, 0), name) == 0) {
+                char *text = mem_strdup(col_text(row, 2));
+                stmt_end(row);
+                return text;
+            }
+        }
+    }
+    return NULL;
+}
+
 static void read_by_search(struct db *db,
-                           const struct columns *columns,
+                           const struct members *members,
                            const struct filter_key *key,
                            struct logged_column *out)
 {
+    const struct columns *columns = &members->columns;
     AUTO_SQL struct sql sql;
     sql_init(&sql);
     sql_add(&sql, "SELECT ");
@@ -156,9 +177,14 @@ static void read_by_search(struct db *db,
     AUTO_STMT struct stmt row = sql_open(&sql, db);
     sql_bind(&sql, &row);
     for (size_t i = 0; i < columns->rows; i++) {
-        logged_column_add(out, i,
-                          stmt_next(&row) ? value_of_row(&row, key)
-                                          : (struct value){ .kind = VALUE_NONE });
+        struct value value = stmt_next(&row) ? value_of_row(&row, key)
+                                             : (struct value){ .kind = VALUE_NONE };
+        AUTO_FREE char *inherited =
+            value.kind == VALUE_NONE && key->entity == FILTER_PARAM
+                ? inherited_param(db, members, columns->runs[i], key->name)
+                : NULL;
+        logged_column_add(
+            out, i, inherited != NULL ? logged_value_of(key->name, inherited) : value);
     }
 }
 
@@ -182,7 +208,7 @@ static const struct member_key *find_or_read(struct db *db,
     if (key->entity == FILTER_METRIC) {
         read_metric(db, &members->columns, slot);
     } else {
-        read_by_search(db, &members->columns, key, &slot->column);
+        read_by_search(db, members, key, &slot->column);
     }
     members->version = db_ok(db) ? members->version : -1;
     return slot;

@@ -32,8 +32,30 @@ static void add_column(struct db *db, uint64_t key, struct param_table *table)
     stmt_end(row);
 }
 
-static void
-add_run(struct db *db, uint64_t run, struct map_u64 *by_key, struct param_table *table)
+uint64_t
+member_inherits_from(struct db *db, const struct members *members, uint64_t run)
+{
+    return members != NULL && members->searches > 0
+               ? stmt_u64(stmt_of(db, SQL_LOGGED_PARENT_OF, run))
+               : 0;
+}
+
+bool param_is_inherited(const char *name)
+{
+    return !str_starts(str_from(name), STR_LIT("best_"));
+}
+
+static bool lacks_row(const struct logged_column *column, size_t row)
+{
+    return column->cells.len == 0
+           || column->cells.ptr[column->cells.len - 1].row != row;
+}
+
+static void add_run(struct db *db,
+                    uint64_t run,
+                    bool is_ancestor,
+                    struct map_u64 *by_key,
+                    struct param_table *table)
 {
     struct stmt *row = stmt_of(db, SQL_POINT_OF, run);
     while (stmt_next(row)) {
@@ -45,12 +67,17 @@ add_run(struct db *db, uint64_t run, struct map_u64 *by_key, struct param_table 
             map_u64_set(by_key, key, map_number(place));
         }
         struct logged_column *column = &table->columns.ptr[place - 1];
-        logged_column_add(column, table->rows.len,
-                          logged_value_of(column->name, col_text(row, 2)));
+        if (!is_ancestor
+            || (param_is_inherited(column->name)
+                && lacks_row(column, table->rows.len))) {
+            logged_column_add(column, table->rows.len,
+                              logged_value_of(column->name, col_text(row, 2)));
+        }
     }
 }
 
 static void read_table(struct db *db,
+                       const struct members *members,
                        const struct columns *columns,
                        const bool *wanted,
                        struct param_table *table)
@@ -60,7 +87,10 @@ static void read_table(struct db *db,
     columns_want_evenly(columns, SAMPLE_RUNS, sampled);
     for (size_t i = 0; i < columns->rows; i++) {
         if (sampled[i] || wanted == NULL || wanted[i]) {
-            add_run(db, columns->runs[i], &by_key, table);
+            for (uint64_t run = columns->runs[i]; run != 0;
+                 run = member_inherits_from(db, members, run)) {
+                add_run(db, run, run != columns->runs[i], &by_key, table);
+            }
             vec_push(&table->rows, i);
         }
     }
@@ -68,10 +98,13 @@ static void read_table(struct db *db,
         infer_space(table->columns.ptr, table->columns.len, table->rows.len);
 }
 
-void members_read_points(struct db *db, const bool *wanted, struct columns *columns)
+void members_read_points(struct db *db,
+                         const struct members *members,
+                         const bool *wanted,
+                         struct columns *columns)
 {
     struct param_table CLEANUP(param_table_fini) table = { .rows = { 0 } };
-    read_table(db, columns, wanted, &table);
+    read_table(db, members, columns, wanted, &table);
     size_t width = table.inferred.space->len;
     columns->space = mem_take(&table.inferred.space);
     columns->x = mem_alloc_array(columns->rows * width + 1, sizeof *columns->x);
@@ -142,7 +175,7 @@ const json_t *members_param_notes(struct db *db, struct members *members)
     struct param_table CLEANUP(param_table_fini) table = { .rows = { 0 } };
     AUTO_FREE bool *none = mem_alloc_array(members->columns.rows + 1, sizeof *none);
     json_t *notes = json_array();
-    read_table(db, &members->columns, none, &table);
+    read_table(db, members, &members->columns, none, &table);
     note_scales(table.inferred.space, notes);
     note_verdicts(&table, notes);
     if (table.columns.len == 0 && table.rows.len > 0) {

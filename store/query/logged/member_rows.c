@@ -51,13 +51,16 @@ void put_run_identity(struct db *db, uint64_t run, json_t *object)
     }
 }
 
-static void put_logged_params(struct db *db, uint64_t run, json_t *trial)
+static void
+add_params(struct db *db, uint64_t run, bool is_ancestor, json_t *params, json_t *texts)
 {
-    json_t *params = json_object();
-    AUTO_JSON json_t *texts = json_object();
-    json_put(trial, "params", params);
     struct stmt *row = stmt_of(db, SQL_PARAMS_OF, run);
     while (stmt_next(row)) {
+        if (is_ancestor
+            && (!param_is_inherited(col_text(row, 0))
+                || json_object_get(params, col_text(row, 0)) != NULL)) {
+            continue;
+        }
         if (col_i64(row, 1) != VALUE_NONE && str_is_utf8(str_from(col_text(row, 0)))) {
             struct value value = logged_value_of(col_text(row, 0), col_text(row, 2));
             json_put(params, col_text(row, 0), value_json(value));
@@ -65,6 +68,19 @@ static void put_logged_params(struct db *db, uint64_t run, json_t *trial)
                 json_put_str(texts, col_text(row, 0), col_text(row, 2));
             }
         }
+    }
+}
+
+static void
+put_logged_params(const struct subject *subject, uint64_t run, json_t *trial)
+{
+    struct db *db = &subject->reader->db;
+    json_t *params = json_object();
+    AUTO_JSON json_t *texts = json_object();
+    json_put(trial, "params", params);
+    for (uint64_t at = run; at != 0;
+         at = member_inherits_from(db, subject->members, at)) {
+        add_params(db, at, at != run, params, texts);
     }
     if (json_object_size(texts) > 0) {
         json_put(trial, "param_texts", json_incref(texts));
@@ -99,7 +115,7 @@ static void push_logged(struct subject *subject, size_t row, json_t *array)
     put_run_identity(db, run, trial);
     json_put_str(trial, "state", columns_state_name(columns->states[row]));
     put_value(subject, row, trial);
-    put_logged_params(db, run, trial);
+    put_logged_params(subject, run, trial);
     json_put_i64(trial, "attempts", columns->attempts[row]);
     if (columns->states[row] == TRIAL_FAILED) {
         AUTO_FREE char *cause = member_failure_cause(db, run);

@@ -35,7 +35,7 @@ static int compare_ranked(const void *left, const void *right)
     if (a->kind != b->kind) {
         return a->kind < b->kind ? -1 : 1;
     }
-    int order = a->kind == STANDING_RESULT
+    int order = a->kind <= STANDING_RESULT
                     ? configuration_cmp(a->configuration, b->configuration)
                     : 0;
     return order != 0 ? order : (a->index > b->index) - (a->index < b->index);

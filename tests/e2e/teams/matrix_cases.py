@@ -286,6 +286,7 @@ VERBS = {
     **{verb: case(READ, ref="{sweep}") for verb in ("show", "resolve", "history", "cells")},
     **{verb: case(READ, run="{trial}") for verb in ("descendants", "lineage", "metrics", "log",
                                                     "artifacts", "setup")},
+    "code_file": case(READ, run="{trial}", path="train.py"),
     "run_curves": case(READ, runs="{trial}", key="loss"),
     "chart_runs": case(READ, of="{sweep}"),
     "sizes": case(READ, runs="{sweep}"),

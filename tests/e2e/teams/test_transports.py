@@ -29,6 +29,7 @@ CASES = {
     "effects": [{**SWEEP, "parameter": "x"}],
     "plot": [{**SWEEP, "kind": "history"}, {**SWEEP, "kind": "slice", "parameter": "x"}],
     "sizes": [{"runs": "one,both"}, {"runs": "one", "together": 1}],
+    "code_file": [{"run": "{trial}", "path": "train.py"}],
     "run_curves": [{"runs": "{trial}", "key": "value"}],
     "chart_runs": [{"of": "one"}, {"of": "both"}],
     "setup": [{"run": "{trial}"}],

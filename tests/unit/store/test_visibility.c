@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "core/matrix_tags.h"
 #include "core/seed_tags.h"
+#include "core/tracking/tracking.h"
 #include "store/internal_sweep.h"
 #include "store/query/query.h"
 #include "store/visibility.h"

@@ -78,8 +78,10 @@ JSX.Element {
   const icon = own(ICONS, field);
   return (
     <button class="plain" aria-pressed={namesIn(field).includes(metric)} title={label}
-      aria-label={`${label} ${metric}`} onClick={() => {
+      aria-label={`${label} ${metric}`} onClick={({ currentTarget: button }) => {
         toggleName(field, metric);
+        requestAnimationFrame(() =>
+          button.closest(".enlarged")?.scrollIntoView({ block: "center" }));
       }}>
       {icon === undefined ? field
         : <svg viewBox="0 0 16 16" aria-hidden="true"><path d={icon} /></svg>}
@@ -125,6 +127,7 @@ function Lines({ picture, metric, height, smoothed }:
         onZoom={(next) => {
           setZoom(metric, next);
         }} />
+      <span class="axis-title quiet" aria-hidden="true">{xTitle}</span>
       {at === undefined ? null : <Readout {...{ traces, at, xTitle, smoothed }} />}
       {(zoom.x ?? zoom.y) === undefined ? null : <button class="reset" onClick={() => {
         setZoom(metric, {});

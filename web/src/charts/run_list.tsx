@@ -6,6 +6,7 @@ import { own } from "../experiments/keys";
 import { cell, count, exact, spread } from "../format";
 import { Swatch, useListing } from "../ui";
 import type { ShownLine } from "./chart";
+import { PARAM_PREFIX } from "./runs";
 import type { Line } from "./runs";
 import { deviationOf, meanOf } from "./traces";
 
@@ -24,7 +25,8 @@ function show(ids: string[]): void {
 function paramsText({ runs }: Line, varying: string[]): string[] {
   return varying.flatMap((name) => {
     const [value, ...others] = new Set(runs.map(({ params }) => own(params, name)));
-    return value === undefined || others.length > 0 ? [] : `${name} ${cell(value)}`;
+    return value === undefined || others.length > 0 || field("grouped") === PARAM_PREFIX + name
+      ? [] : `${name} ${cell(value)}`;
   });
 }
 

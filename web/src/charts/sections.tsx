@@ -93,7 +93,8 @@ export function Sections({ metrics, objective, shared }: Props): JSX.Element {
   const sections = sectionsOf([...found].filter((name) => !first.includes(name)));
   const searched = search.trim() !== "";
   // A handful of charts reads best as one grid.
-  if (found.size <= CHARTS_FIRST && found.size > 0) {
+  if (found.size <= CHARTS_FIRST && found.size > 0 && sections.every(([title]) =>
+    title !== SYSTEM)) {
     return <Grid metrics={[...first, ...sections.flatMap(([, some]) => some)]} shared={shared} />;
   }
   return (

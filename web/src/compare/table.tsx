@@ -11,8 +11,6 @@ import { seriesColor, StateBadge, stateOf, Swatch, useListing, Value } from "../
 import type { ComparedRun } from "./runs";
 
 const ROWS = 100;
-/** What else differed comes after the metrics, and should not be far away. */
-const METRIC_ROWS = 20;
 /** The head of the table shows these already. */
 const SHOWN_TAGS = new Set(["mlflow.runName", "mlflow.parentRunId", "winnow.state"]);
 
@@ -61,8 +59,6 @@ interface SectionProps extends Pick<TableProps, "search" | "all"> {
   title: string;
   columns: Columns;
   format?: (values: unknown[]) => string[];
-  /** Shown at first. */
-  rows?: number;
 }
 
 export function Section(props: SectionProps): JSX.Element | null {
@@ -70,7 +66,7 @@ export function Section(props: SectionProps): JSX.Element | null {
   const rows = rowsOf(columns, format).filter(({ name }) => contains(name, search));
   const different = rows.filter(differs);
   const { shown, footer } = useListing(all ? rows : different, ({ name }) => name,
-    title.toLowerCase(), props.rows ?? ROWS);
+    title.toLowerCase(), ROWS);
   return rows.length === 0 ? null : (
     <tbody>
       <tr class="section"><th scope="rowgroup" colSpan={columns.length + 1}>{title}{" "}
@@ -103,6 +99,8 @@ function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
         parent && <a href={linkTo(["sweeps", parent.id])}>{parent.name}</a>)}
       {row("State", (run) => <StateBadge
         state={run.lifecycle_stage === "deleted" ? "deleted" : stateOf(run)} />)}
+      {runs.every(({ objective }) => objective === undefined) ? null : row("Objective", (run) =>
+        run.objective !== undefined && <>{run.objective} <Value value={run.value} /></>)}
       {runs.every((run) => readingOf(run) === "") ? null
         : row("Metrics are", (run) => readingOf(run) || "last values")}
       {row("Started", (run) => time(run.start_time))}
@@ -144,12 +142,12 @@ export function ComparisonTable(props: TableProps): JSX.Element {
     <Table {...props} label="comparison">
       <Overview runs={runs} />
       <Section {...props} title="Parameters" columns={runs.map(({ params }) => params)} />
-      <Section {...props} title="Metrics" columns={metrics} rows={METRIC_ROWS} />
       {runs.some(({ setup }) => setup.arguments === undefined) ? null
         : SETUP_PARTS.map(([part, title]) => (
           <Section {...props} key={part} title={title} format={(values) => values.map(exact)}
             columns={runs.map(({ setup }) => setup[part])} />
         ))}
+      <Section {...props} title="Metrics" columns={metrics} />
       <Section {...props} title="Tags" columns={tags} format={(values) => values.map(exact)} />
     </Table>
   );

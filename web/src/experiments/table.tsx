@@ -74,7 +74,7 @@ function Summary({ tree }: { tree: Tree }): JSX.Element {
       <span>
         <span role="status">{root.level === undefined ? ""
           : count(root.level.matches ?? root.total, noun)}</span>
-        {query.groupBy === "" ? "" : " · mean ± standard deviation"}
+        {query.groupBy === "" ? "" : " · mean ± standard deviation of the runs with a result"}
         {guessed === true ? " · * guessed objective" : ""}
       </span>
     );

@@ -14,6 +14,8 @@ export interface Artifact {
   path: string;
   is_dir: boolean;
   file_size?: number;
+  /** A report has only its name. */
+  is_omitted?: boolean;
 }
 
 export const IMAGE = /\.(png|jpe?g|gif|webp|svg)$/i;
@@ -45,8 +47,9 @@ export async function findImages(run: string, top: Artifact[],
       .flat();
     files = files.concat(level);
   }
-  return files.filter(({ path, is_dir: isDirectory, file_size: size = 0 }) => !isDirectory &&
-    IMAGE.test(path) && !THUMBNAIL.test(path) && size <= BYTES_MAX).map(({ path }) => path);
+  return files.filter((file) => !file.is_dir && file.is_omitted !== true &&
+    IMAGE.test(file.path) && !THUMBNAIL.test(file.path) && (file.file_size ?? 0) <= BYTES_MAX)
+    .map(({ path }) => path);
 }
 
 /** A data URL has no origin, so an SVG's scripts cannot reach the API even in a tab of its own. */

@@ -22,7 +22,7 @@ interface FileProps {
 }
 
 /** A click that saves the file. With a token the browser cannot ask for it by itself. */
-function Save({ run, file }: FileProps): JSX.Element {
+function Save({ run, file }: FileProps): JSX.Element | null {
   const name = file.path.split("/").pop() ?? "file";
   const save = async (event: MouseEvent): Promise<void> => {
     const link = event.currentTarget as HTMLAnchorElement;
@@ -35,8 +35,9 @@ function Save({ run, file }: FileProps): JSX.Element {
     URL.revokeObjectURL(link.href);
     link.href = fileAddress(run, file.path);
   };
-  return <a href={fileAddress(run, file.path)} download={name} aria-label={`save ${name}`}
-    onClick={(event) => void save(event)}>Save</a>;
+  return window.winnowReport !== undefined ? null
+    : <a href={fileAddress(run, file.path)} download={name} aria-label={`save ${name}`}
+        onClick={(event) => void save(event)}>Save</a>;
 }
 
 /** One file at a time, because a directory may have thousands. `signal` is never aborted, so the
@@ -52,12 +53,12 @@ Promise<{ path: string; content: Blob }[]> {
 }
 
 /** `path` is "" for all files of the run. */
-function SaveDirectory({ run, path }: { run: string; path: string }): JSX.Element {
+function SaveDirectory({ run, path }: { run: string; path: string }): JSX.Element | null {
   const save = async (): Promise<void> => {
     const files = await readDirectory(run, path, new AbortController().signal);
     download(`${path === "" ? run.slice(0, 8) : path}.tar`, tar(files));
   };
-  return <SaveAs choices={[["TAR", save]]} />;
+  return window.winnowReport !== undefined ? null : <SaveAs choices={[["TAR", save]]} />;
 }
 
 function Directory({ run, file }: FileProps): JSX.Element {

@@ -11,6 +11,7 @@ import type { Action } from "../session";
 import type { RunDetails } from "../types";
 import { Facts, PageHeader, StateBadge, Value } from "../ui";
 import type { Crumb } from "../ui";
+import { DeletedNotice } from "./deleted";
 import { ExclusionButton, ExclusionNotice, StopButton } from "./exclusion";
 import { Star, STAR } from "./star";
 import { crumbsOf } from "./tracked";
@@ -91,11 +92,6 @@ export function Header(props: Props): JSX.Element {
   const { act, said } = useAct();
   const deleted = tracked?.info.lifecycle_stage === "deleted";
   const end = run.end_time ?? (state === "running" ? Date.now() : undefined);
-  const restore = (): Promise<void> => act("", async () => {
-    await change("runs/restore", { run_id: run.run_id });
-    onChange();
-    return undefined;
-  });
   const fixed = deleted || !props.allowed("edit");
   // A trial's `name` stays the reference that commands take.
   const name = [run.tags?.[NAME], run.name].find(Boolean) ?? run.run_id.slice(0, 8);
@@ -139,11 +135,8 @@ export function Header(props: Props): JSX.Element {
         {said}
       </PageHeader>
       <ExclusionNotice run={run} />
-      {deleted ? <p class="notice warn">This run is deleted: searches and analyses leave it out,
-        and <code>winnow gc --deleted</code> can remove it permanently.{" "}
-        {props.allowed("delete") && <button {...availability("track")}
-          onClick={() => void restore()}>Restore</button>}
-      </p> : null}
+      {deleted ? <DeletedNotice run={run.run_id} mayRestore={props.allowed("delete")}
+        {...{ act, onChange }} /> : null}
     </>
   );
 }

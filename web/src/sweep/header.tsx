@@ -8,6 +8,7 @@ import { useAnswer } from "../answer";
 import { post } from "../api";
 import { count, span } from "../format";
 import { useLoad } from "../load";
+import { DeletedNotice } from "../run/deleted";
 import { Notes } from "../run/notes";
 import { Star, STAR } from "../run/star";
 import { crumbsOf, getRun } from "../run/tracked";
@@ -62,11 +63,12 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
   const states = STATE_COLORS.filter(([state]) => trials[state] > 0);
   const { total = 0, left_ms: left } = subject;
   const done = trials.finished + trials.pruned;
-  const rest = total - done - trials.running;
+  const isOver = subject.state === "finished";
+  const rest = isOver ? 0 : total - done - trials.running;
   const sizes = useSizes(subject.kind === "experiment" ? [] : [subject]);
   return (
     <div class="progress">
-      <strong>{done >= total ? count(trialCount(subject), noun)
+      <strong>{done >= total || isOver ? count(trialCount(subject), noun)
         : `${done.toLocaleString("en-US")} of ${count(total, noun)}`}</strong>
       {states.length === 0 ? null : <span class="shares">{states.map(([state, background]) =>
         <span key={state} style={{ background, flexGrow: trials[state] }} />)}
@@ -75,6 +77,8 @@ function Progress({ subject }: { subject: Subject }): JSX.Element {
         <span key={state}><Swatch color={color} />{trials[state].toLocaleString("en-US")}{" "}
           {stateOf({ state, interrupted, waiting })}</span>
       ))}
+      {subject.excluded === undefined ? null
+        : <span>of which {subject.excluded.toLocaleString("en-US")} excluded or deleted</span>}
       {start === undefined || (end === undefined && !subject.live) ? null
         : <span class="quiet">{span((end ?? Date.now()) - start)}</span>}
       {left === undefined || waiting !== undefined ? null
@@ -106,7 +110,8 @@ function useCrumbs({ kind, id }: Subject): Crumb[] {
 }
 
 /** What its star and note need; undefined for an experiment and in a report. */
-function useTags({ kind, id }: Subject): Parameters<typeof Notes>[0] | undefined {
+function useTags({ kind, id }: Subject):
+Parameters<typeof Notes>[0] & { deleted: boolean; mayRestore: boolean } | undefined {
   const [version, setVersion] = useState(0);
   const isRun = kind !== "experiment" && window.winnowReport === undefined;
   const { data } = useLoad(async (signal) => (isRun ? await getRun(id, signal) : undefined),
@@ -114,6 +119,7 @@ function useTags({ kind, id }: Subject): Parameters<typeof Notes>[0] | undefined
   const allowed = useExperimentRights(data === undefined ? [] : [data.info.experiment_id]);
   return data && { run: data.info.run_id,
     tags: Object.fromEntries((data.data.tags ?? []).map(({ key, value }) => [key, value])),
+    deleted: data.info.lifecycle_stage === "deleted", mayRestore: allowed("delete"),
     fixed: !allowed("edit") || data.info.lifecycle_stage === "deleted",
     onChange: () => {
       setVersion((before) => before + 1);
@@ -139,7 +145,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
       await post(`sweeps/${subject.id}/${verb}`);
       return undefined;
     }));
-  const controls = !rights.control ? null : (
+  const controls = !rights.control || tagged?.deleted === true ? null : (
     <>
       {actionsOf(subject, rights.run).map((action) => (
         <button key={action.verb} {...availability(action.verb)}
@@ -155,7 +161,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
     <PageHeader title={subject.name} crumbs={crumbs}
       badges={subject.kind === "experiment" ? <span class="badge">experiment</span> : <>
         {tagged && <Star {...tagged} starred={tagged.tags[STAR] === "true"} act={act} />}
-        <StateBadge state={state} />
+        <StateBadge state={tagged?.deleted === true ? "deleted" : state} />
         {state === "running" ? null : <span class="quiet">{subject.waiting ?? subject.cause}</span>}
         {subject.next === undefined ? null
           : <span class="quiet">Continue with {subject.next}</span>}
@@ -165,6 +171,7 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
       <div class="sweep-facts"><Progress subject={subject} />
         {isMatrix ? null : <Objective subject={subject} />}</div>
       {subject.logged || isMatrix ? null : <Allocation subject={subject} />}
+      {tagged?.deleted === true ? <DeletedNotice {...tagged} act={act} /> : null}
       {tagged && <Notes {...tagged} bare />}
       {said}
       {edits ? <Edit sweep={subject} onClose={() => {

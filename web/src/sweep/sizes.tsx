@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The disk use of sweeps. The server visits every trial for it, so it is asked for seldom.
 import type { JSX } from "preact";
+import { choose, field } from "../address";
 import { useAnswer } from "../answer";
 import { bytes } from "../format";
 
@@ -19,6 +20,25 @@ export function useSizes(sweeps: { id: string; state: string }[]): Record<string
   return useAnswer<Record<string, Sizes>>(asks ? "sizes" : undefined,
     { runs: sweeps.map(({ id }) => id).join() }, states.includes("running") ? POLL_MS : 0,
     states.join()).data ?? {};
+}
+
+/** The head of a column of sizes, with their sum. A click puts the largest first. */
+export function SizeHead({ sizes }: { sizes: (Sizes | undefined)[] }): JSX.Element {
+  const sorted = field("sort") === "size";
+  const known = sizes.filter((one) => one !== undefined);
+  return (
+    <th class="number" aria-sort={sorted ? "descending" : "none"}><button onClick={() => {
+      choose({ sort: sorted ? "" : "size" });
+    }}>Size{known.length === 0 ? ""
+        : ` (${bytes(known.reduce((sum, { size }) => sum + size, 0))} in all)`}{sorted ? " ↓" : ""}
+    </button></th>
+  );
+}
+
+export function inChosenOrder<T extends { id: string }>(rows: T[],
+                                                        sizes: Record<string, Sizes>): T[] {
+  return field("sort") !== "size" ? rows
+    : rows.toSorted((a, b) => (sizes[b.id]?.size ?? 0) - (sizes[a.id]?.size ?? 0));
 }
 
 export function Size({ of, after = "" }: { of: Sizes | undefined; after?: string }):

@@ -10,6 +10,7 @@ import type { ChosenColumns } from "../experiments/chosen_columns";
 import { own, splitKey } from "../experiments/keys";
 import { count, digits, span } from "../format";
 import { useLoad } from "../load";
+import { StarMark } from "../run/star";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
 import { clearSelection } from "../sweep/selection_bar";
@@ -126,6 +127,8 @@ JSX.Element {
     <tr>
       <NameCells run={trial} name={name} depth={0}>
         <a href={trialLink(subject, trial)}>{subject.logged ? name : trial.number}</a>
+        {trial.title === undefined ? null : ` ${trial.title}`}
+        {trial.starred === true ? <> <StarMark /></> : null}
         {subject.logged ? <span data-number={trial.number} /> : null}
       </NameCells>
       <td title={trial.exclusion_reason ?? trial.cause}><StateBadge state={stateOf(trial)} />

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { address, choose, field, itemsOf, linkTo, linkWith } from "../address";
 import { RunCharts } from "../charts/sources";
 import { AddRun } from "../compare/add";
+import { CodeChanges } from "../compare/code";
 import { ComparedImages } from "../compare/images";
 import { ComparedParents } from "../compare/parents";
 import { COMPARED_MAX, loadComparison } from "../compare/runs";
@@ -18,16 +19,6 @@ const LIVE_MS = 3000;
 
 const isLive = ({ runs }: Pick<Comparison, "runs">): boolean =>
   runs.some((run) => ["running", "queued", "waiting"].includes(stateOf(run)));
-
-/** The table names the files that differ, and this command shows their lines. */
-function CodeHint({ runs: [first, ...others] }: { runs: ComparedRun[] }): JSX.Element | null {
-  const codeOf = (run: ComparedRun | undefined): string => JSON.stringify(run?.setup.code ?? {});
-  const other = others.find((run) => codeOf(run) !== codeOf(first) && codeOf(run) !== "{}");
-  return first === undefined || other === undefined || codeOf(first) === "{}" ? null : (
-    <p class="quiet">The code differs. For a diff, run{" "}
-      <code>winnow project {first.run_id.slice(0, 8)} {other.run_id.slice(0, 8)}</code></p>
-  );
-}
 
 function Notices({ given, failures }: { given: number; failures: Comparison["failures"] }):
 JSX.Element {
@@ -85,10 +76,10 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
             ? <ComparedParents ids={ids} {...table} /> : null}
           <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}>
             <ComparisonTable {...table} />
-            <CodeHint runs={runs} />
           </Card>
+          {served ? <CodeChanges runs={runs} /> : null}
           <RunCharts runs={runs} live={live} />
-          {served ? <ComparedImages {...{ runs, search, live }} /> : null}
+          <ComparedImages {...{ runs, search, live }} />
         </>
       )}
     </>

@@ -14,6 +14,8 @@ import { Failure } from "../failure";
 import { time } from "../format";
 import { Scroll } from "../scroll";
 import { availability, may } from "../session";
+import { inChosenOrder, Size, SizeHead } from "../sweep/sizes";
+import type { Sizes } from "../sweep/sizes";
 import { Card, Empty, Loading, PageHeader, useListing } from "../ui";
 
 const POLL_MS = 5000;
@@ -27,11 +29,13 @@ interface RowsProps {
 }
 
 function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Element {
+  const { data: sizes = {} } = useAnswer<Record<string, Sizes>>("sizes");
   return (
     <Scroll label="experiments"><table class="rows experiment-list">
       <thead><tr><th>Experiment</th><th class="number">Id</th><th class="number">Runs</th>
+        <SizeHead sizes={experiments.map(({ id }) => sizes[id])} />
         <th>Last run</th><th>Action</th></tr></thead>
-      <tbody>{experiments.map((experiment) => {
+      <tbody>{inChosenOrder(experiments, sizes).map((experiment) => {
         const { id, name, runs } = experiment;
         return (
           <tr key={id}>
@@ -43,6 +47,7 @@ function Rows({ experiments, chosen, onChoose, onRestore }: RowsProps): JSX.Elem
               <a href={linkTo(["experiments", id])}>{name}</a></th>
             <td class="number quiet">{id}</td>
             <td class="number">{runs.toLocaleString("en-US")}</td>
+            <td class="number"><Size of={sizes[id]} /></td>
             <td>{time(experiment.last_time)}</td>
             <td>{experiment.lifecycle_stage === "deleted"
               ? may("delete", "experiment", name) && <button

@@ -106,6 +106,9 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />
       {files === undefined ? null
         : <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>}
+      {attempts === undefined || state !== "running" ? null : <p class="notice">
+        Files that the program writes are stored when it ends. Those from{" "}
+        <code>mlflow.log_image()</code> or <code>log_artifact()</code> appear at once.</p>}
       {attempts === undefined ? null : <Output run={id} attempts={attempts.length} />}
       <div class="grid">
         {trial === undefined ? null : <Events {...{ explanation, history }} />}

@@ -14,7 +14,7 @@ import { Failure } from "../failure";
 import { count, digits, exact, time } from "../format";
 import { StarMark } from "../run/star";
 import { Scroll } from "../scroll";
-import { Size, useSizes } from "../sweep/sizes";
+import { inChosenOrder, Size, SizeHead, useSizes } from "../sweep/sizes";
 import type { Sizes } from "../sweep/sizes";
 import { useWaiting } from "../sweep/waiting";
 import type { Sweep } from "../types";
@@ -108,8 +108,9 @@ JSX.Element {
     <>
       <Scroll label="sweeps"><table class="rows">
         <thead><tr><td /><th>Name</th><th>State</th><th class="number">Runs</th><th>Best</th>
-          <th>Experiment</th><th class="number">Size</th><th>Started</th></tr></thead>
-        <tbody>{entries.map((entry) => (
+          <th>Experiment</th><SizeHead sizes={entries.map(({ id }) => sizes[id])} />
+          <th>Started</th></tr></thead>
+        <tbody>{inChosenOrder(entries, sizes).map((entry) => (
           <Line key={entry.id} entry={entry} experiment={names.get(entry.experiment) ?? "…"}
             sizes={sizes[entry.id]} />
         ))}</tbody>

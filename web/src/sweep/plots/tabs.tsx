@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The plots of the sweep page, in tabs. Only those of the open tab request and draw anything.
 import type { JSX, TargetedKeyboardEvent } from "preact";
-import { address, choose } from "../../address";
+import { address, choose, linkWith } from "../../address";
 import { SubjectCharts } from "../../charts/sources";
 import { PLOT_HEIGHT } from "../../plots/plot";
 import { Card, Empty, Loading, useDarkMode } from "../../ui";
@@ -76,7 +76,8 @@ Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.El
     return (
       <Card><Empty title="Nothing to plot yet">
         The plots appear when a {subject.noun} has a value
-        of {subject.metric === "" ? "a metric" : subject.metric}.</Empty></Card>
+        of {subject.metric === "" ? "a metric" : subject.metric}.
+        The <a href={linkWith({ plot: "charts" })}>charts</a> follow running ones.</Empty></Card>
     );
   }
   if (tab === "parameters") {
