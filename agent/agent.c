@@ -681,8 +681,7 @@ processes_make(struct agent *agent, const struct programs *programs, struct err 
     trial_env_init(&agent->env, &env);
     agent->preparer.host = (struct tool_host){ .helper = agent->helper,
                                                .path = agent->env.path,
-                                               .env = strbuf_str(&agent->env.block),
-                                               .env_len = agent->env.len };
+                                               .env = strbuf_str(&agent->env.block) };
     return ERR_OK;
 }
 

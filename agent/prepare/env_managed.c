@@ -12,6 +12,7 @@
 #include "agent/prepare/prepare.h"
 #include "agent/prepare/programs.h"
 #include "base/limits.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "core/spec/sweep_spec.h"
 
@@ -108,6 +109,12 @@ static void managed_commands(struct env_work *work)
                          : work->may_sync       ? NULL
                                                 : manager->no_sync,
                          &work->variables);
+    /* Poetry chooses its environment by `python`, which a trial's PATH may have gained.
+     */
+    if (work->original != NULL && environ_or("PATH", NULL) != NULL) {
+        AUTO_FREE char *path = mem_printf("PATH=%s", environ_or("PATH", NULL));
+        env_texts_set(&work->variables, path);
+    }
     if (work->original == NULL && manager->install != NULL) {
         env_command_add(work, manager->program, install);
     }

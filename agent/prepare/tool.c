@@ -51,6 +51,17 @@ static void add_text(struct strbuf *payload, const char *text)
     strbuf_add(payload, text, strlen(text) + 1);
 }
 
+/* Of two entries with one name, C takes the first and shells the last. */
+static bool is_replaced(const struct env_texts *own, struct str entry)
+{
+    struct str head = str_sub(entry, 0, str_chr(entry, '=') + 1);
+    bool found = false;
+    for (size_t i = 0; own != NULL && i < own->len && !found; i++) {
+        found = str_starts(str_from(own->items[i]), head);
+    }
+    return found;
+}
+
 enum err_code tool_start(struct tool *tool,
                          const struct tool_host *host,
                          const struct tool_command *command,
@@ -59,7 +70,7 @@ enum err_code tool_start(struct tool *tool,
 {
     ASSERT(!tool_is_running(tool));
     AUTO_STRBUF struct strbuf payload = STRBUF_INIT((size_t)HELPER_PAYLOAD_MAX);
-    uint32_t envc = host->env_len;
+    uint32_t envc = 0;
     add_text(&payload, command->dir);
     for (size_t i = 0; i < command->len; i++) {
         add_text(&payload, command->words[i]);
@@ -68,7 +79,13 @@ enum err_code tool_start(struct tool *tool,
         add_text(&payload, command->env->items[i]);
         envc++;
     }
-    strbuf_add(&payload, host->env.ptr, host->env.len);
+    struct str rest = host->env;
+    for (struct str entry; str_split_next(&rest, '\0', &entry);) {
+        if (entry.len > 0 && !is_replaced(command->env, entry)) {
+            add_text(&payload, entry.ptr);
+            envc++;
+        }
+    }
     if (payload.toobig) {
         return err_set(err, ERR_TOOBIG, "the command of '%s' is too long",
                        command->name);

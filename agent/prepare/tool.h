@@ -23,7 +23,6 @@ struct tool_host {
     struct helper_link *helper;
     const char *path; /* PATH, where programs are looked for */
     struct str env;   /* the agent's own: NAME=VALUE, each ended by a NUL */
-    uint32_t env_len;
 };
 
 /* code is ERR_OK when it ended with status 0; else err says how it ended. */

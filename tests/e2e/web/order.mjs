@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Stars, notes, names, sizes and the metrics of models, under `winnow ui`.
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
 import { assertAccessible, directory, HOSTILE, logRun, open, page, start, startBrowser, track, winnow }
@@ -80,4 +80,51 @@ test("a version shows the last metrics of its logged model, or else its run's", 
   await page.getByRole("cell", { name: "auc 0.75", exact: true }).waitFor();
   await page.getByRole("cell", { name: "auc 0.75 loss 0.25", exact: true }).waitFor();
   await assertAccessible();
+});
+
+test("a deleted sweep says so on its page, and is restored there", async () => {
+  const { id } = json("show", "new");
+  await track("POST", "runs/delete", { run_id: id });
+  await open(`sweeps/${id}`);
+  await button("Restore").click();
+  await page.locator(".page-title").getByText("finished", { exact: true }).waitFor();
+});
+
+test("experiments have sizes, with identical files counted once", async () => {
+  await open("experiments");
+  await page.getByRole("row", { name: /Default/ }).getByRole("cell", { name: "2 MB" }).waitFor();
+});
+
+test("the analysis of an experiment has the parameters of parent runs", async () => {
+  const { experiment_id: experiment } = await track("POST", "experiments/create", { name: "cv" });
+  for (const [model, base] of [["rf", 70], ["xgb", 80]]) {
+    const parent = await logRun({ experiment, name: model, params: { model, best_depth: 4 } });
+    for (const depth of [2, 4]) {
+      await logRun({ experiment, parent, name: `${model}-d${depth}`, params: { depth },
+        metrics: { auc: base + depth } });
+    }
+  }
+  const found = json("trials", "experiment:cv", "--filter", "params.model = 'xgb' and value > 83");
+  assert.deepEqual(found.map(({ params }) => params), [{ depth: 4, model: "xgb" }]);
+});
+
+test("a comparison has the diff of the code, and a report the images", async () => {
+  const project = join(directory, "project");
+  const image = '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>';
+  mkdirSync(project);
+  for (const [name, loss] of [["one", 1], ["two", 2]]) {
+    writeFileSync(join(project, "train.sh"),
+      `echo '${image}' >$WINNOW_ARTIFACTS/plot.svg\necho loss=${loss}\n`);
+    writeFileSync(join(project, "sweep.yaml"), JSON.stringify({ sweep: 1, name,
+      command: ["sh", "train.sh", "{x}"], project: { freeze: true }, objective: { metric: "loss" },
+      space: { x: { choice: [1] } }, search: { sampler: "grid" } }));
+    winnow("run", "project/sweep.yaml", "-q", "--http", "none");
+  }
+  await open(`compare?runs=${["one/0", "two/0"].map((name) => json("show", name).run_id)}`);
+  await page.getByText("train.sh, from one/0 to two/0").click();
+  assert.equal(await page.locator(".diff .removed").innerText(), "-echo loss=1");
+  assert.equal(await page.locator(".diff .added").innerText(), "+echo loss=2");
+  winnow("report", "two", "-o", "two.html");
+  await page.goto(`file://${directory}/two.html#/sweeps/${json("show", "two").id}/0`);
+  await page.waitForFunction(() => document.querySelector(".gallery img")?.naturalWidth === 7);
 });

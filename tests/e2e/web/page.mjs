@@ -327,7 +327,7 @@ test("a logged run: ancestors, children, datasets, models and images", async () 
   await open(`runs/${run}`);
   await card("Datasets").getByText("num rows 150").waitFor();
   await card("Models").getByText("forest").waitFor();
-  await page.getByText("Not drawn: 1 value that is NaN").waitFor();
+  await page.getByRole("figure", { name: /^loss/ }).getByText("Not drawn: 1 value that is NaN").waitFor();
   await page.waitForFunction(() => document.querySelector('img[alt="plots/roc.svg"]')?.naturalWidth === 40);
   await assertAccessible();
   assert.deepEqual((await card("Parameters").locator("td").allInnerTexts()).sort(),

@@ -118,6 +118,31 @@ static void test_agents_that_get_nothing(void **state)
     pool_rig_fini(&rig);
 }
 
+static void test_idle_agents_that_are_not_to_blame(void **state)
+{
+    UNUSED(state);
+    for (int has_outage = 0; has_outage <= 1; has_outage++) {
+        struct pool_rig rig;
+        pool_rig_init(&rig);
+        uint32_t pool = pool_rig_add(&rig, SLURM(", max_jobs: 1"), 0);
+        pool_rig_wait(&rig, 1);
+        uint32_t job = pool_rig_ask(&rig);
+        pool_rig_agent(&rig, job, true, false);
+        pool_rig_next(&rig);
+        pool_rig_agent(&rig, job, false, false);
+        pool_rig_pool(&rig, pool)->trials_wait = !has_outage;
+        assert_int_equal(pool_rig_pass(&rig, LONG_MS), POOL_LOOK);
+        if (has_outage) {
+            pool_rig_said(&rig, false, "no route to host");
+            assert_int_equal(pool_rig_pass(&rig, LONG_MS), POOL_LOOK);
+        }
+        pool_rig_said(&rig, true, "winnow-0-1\tended\t1\tCOMPLETED\n");
+        assert_null(pool_rig_job(&rig, job));
+        assert_int_equal(pool_rig_pool(&rig, pool)->fails, 0);
+        pool_rig_fini(&rig);
+    }
+}
+
 /* They did their work, and nobody was there to see it. */
 static void test_jobs_that_end_while_the_coordinator_is_away(void **state)
 {
@@ -452,6 +477,7 @@ int main(void)
         TEST(test_an_agent_outlives_a_list),
         TEST(test_jobs_that_end_before_their_agent_speaks),
         TEST(test_agents_that_get_nothing),
+        TEST(test_idle_agents_that_are_not_to_blame),
         TEST(test_jobs_that_end_while_the_coordinator_is_away),
         TEST(test_a_refused_job_that_is_there),
         TEST(test_a_refusal_survives_a_restart),
