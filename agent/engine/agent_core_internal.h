@@ -132,8 +132,8 @@ struct attempt {
     /* While it waits, and for its start. */
     struct list_node queue_node; /* in core.queue or sweep.prefetched */
     struct list_node place_node; /* in sweep.places: ended, its place not taken */
-    bool may_download;
     int64_t gap_step;
+    bool may_download;
     bool prefetch;
     bool has_seed; /* as in msg_assign */
     uint32_t seed;

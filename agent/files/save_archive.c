@@ -187,9 +187,11 @@ static enum err_code open_place(const struct unpacker *u,
                                 struct place *out,
                                 struct err *err)
 {
-    return unpack_clean_path(path, clean) != NULL || **clean == '\0'
-               ? err_set(err, ERR_CORRUPT, "the archive has an invalid name")
-               : unpack_open_place(u->root, *clean, NULL, out, err);
+    if (unpack_clean_path(path, clean) != NULL || **clean == '\0') {
+        (void)err_set(err, ERR_CORRUPT, "the archive has an invalid name");
+        return ERR_CORRUPT; /* spelled out for the static analyser */
+    }
+    return unpack_open_place(u->root, *clean, NULL, out, err);
 }
 
 static enum err_code make_entry(struct unpacker *u, struct err *err)

@@ -153,6 +153,10 @@ void column_order_fix(char **names, size_t len, const json_t *rows)
     }
     move_added_tags_last(names, len);
     move_labels_last(names, len, json_array_get(rows, 0));
+    if (json_object_get(json_array_get(rows, 0), "lifecycle_stage") != NULL) {
+        move_last(names, len, "repeat");
+        move_last(names, len, "repeat_failed");
+    }
 }
 
 void column_order_fix_export(char **names, size_t len, struct look *look)

@@ -97,7 +97,7 @@ enum err_code tunnel_accept(const char *path, pid_t agent, struct err *err)
     }
     memcpy(address.sun_path, path, strlen(path) + 1);
     unlink(path);
-    if (bind(server, (struct sockaddr *)&address, sizeof address) != 0
+    if (server < 0 || bind(server, (struct sockaddr *)&address, sizeof address) != 0
         || listen(server, 0) != 0) {
         return err_set_errno(err, errno, "cannot listen at '%s'", path);
     }
@@ -137,7 +137,7 @@ static int connect_to(const char *endpoint)
     int fd = -1;
     for (const struct addrinfo *at = all; at != NULL && fd < 0; at = at->ai_next) {
         fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        if (connect(fd, at->ai_addr, at->ai_addrlen) != 0) {
+        if (fd >= 0 && connect(fd, at->ai_addr, at->ai_addrlen) != 0) {
             close(fsx_fd_take(&fd));
         }
     }

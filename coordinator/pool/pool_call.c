@@ -115,7 +115,7 @@ static void put_names(struct pool_call *call, struct pool *pool, const char *hom
 static void
 put_identity(struct pool_call *call, const struct pool *pool, const char *home_id)
 {
-    char kind = pool->sweep != 0 ? 's' : pool->holder != 0 ? 'c' : 'p';
+    int kind = pool->sweep != 0 ? 's' : pool->holder != 0 ? 'c' : 'p';
     uint64_t owner = pool->sweep != 0    ? pool->sweep
                      : pool->holder != 0 ? pool->holder
                                          : pool->key;

@@ -98,10 +98,32 @@ void put_parent_value(struct store_reader *reader, const char *id, json_t *run)
     }
 }
 
-void put_children(struct store_reader *reader,
-                  json_t *run,
-                  uint64_t key,
-                  enum sql_id count)
+/* Sorting a level has already found the best trials of its sweeps. */
+static void put_best_value(struct store_reader *reader,
+                           const struct selection *sorted,
+                           json_t *run,
+                           uint64_t key)
+{
+    if (sorted != NULL) {
+        AUTO_JSON json_t *summary = json_object();
+        browse_cache_summarize(
+            reader, sorted, &(struct tree_row){ key, RUN_SWEEP, .json = summary }, 1);
+        json_copy_member(json_object_get(summary, "best"), "value", run, "best");
+        return;
+    }
+    AUTO_STANDINGS struct standings standings = sweep_standings(reader, key, 1);
+    const struct standing *best = standings_best(&standings);
+    if (best != NULL && sweep_has_objective(reader, key)) {
+        json_put_f64(run, "best", best->value);
+    }
+}
+
+/* `sorted` may be NULL. */
+static void summarize_children(struct store_reader *reader,
+                               const struct selection *sorted,
+                               json_t *run,
+                               uint64_t key,
+                               enum sql_id count)
 {
     int64_t children = stmt_i64(stmt_of(&reader->db, count, key), 0);
     if (children == 0) {
@@ -115,12 +137,16 @@ void put_children(struct store_reader *reader,
         && stmt_u64(stmt_of(&reader->db, SQL_LOGGED_CHILD_ANY, key)) != 0) {
         put_parent_value(reader, json_text(run, "run_id"), run);
     } else if (strcmp(json_text(run, "kind"), "sweep") == 0) {
-        AUTO_STANDINGS struct standings standings = sweep_standings(reader, key, 1);
-        const struct standing *best = standings_best(&standings);
-        if (best != NULL && sweep_has_objective(reader, key)) {
-            json_put_f64(run, "best", best->value);
-        }
+        put_best_value(reader, sorted, run, key);
     }
+}
+
+void put_children(struct store_reader *reader,
+                  json_t *run,
+                  uint64_t key,
+                  enum sql_id count)
+{
+    summarize_children(reader, NULL, run, key, count);
 }
 
 /* The runs without a parent, newest first, or the children of one, by number. */
@@ -135,12 +161,16 @@ level_of(struct store_reader *reader, uint64_t parent, struct page page)
     return row;
 }
 
-static json_t *push_folded(struct store_reader *reader, struct stmt *row, json_t *runs)
+static json_t *push_folded(struct store_reader *reader,
+                           const struct selection *sorted,
+                           struct stmt *row,
+                           json_t *runs)
 {
     while (stmt_next(row)) {
         push_run(reader, row, runs);
-        put_children(reader, json_array_get(runs, json_array_size(runs) - 1),
-                     col_u64(row, COL_RUN), SQL_CHILDREN_COUNT);
+        summarize_children(reader, sorted,
+                           json_array_get(runs, json_array_size(runs) - 1),
+                           col_u64(row, COL_RUN), SQL_CHILDREN_COUNT);
     }
     return runs;
 }
@@ -182,8 +212,8 @@ search_level(struct store_reader *reader, struct json_reader *args, struct page 
         if (found.runs.ptr[i] == search->parent) {
             push_first_run(reader, search->parent, runs);
         } else {
-            push_folded(reader, stmt_of(&reader->db, SQL_RUN_ONE, found.runs.ptr[i]),
-                        runs);
+            push_folded(reader, search->order.keys.len > 0 ? &selection : NULL,
+                        stmt_of(&reader->db, SQL_RUN_ONE, found.runs.ptr[i]), runs);
         }
     }
     return runs;
@@ -212,7 +242,7 @@ json_t *query_runs(struct store_reader *reader, struct json_reader *args)
         push_first_run(reader, ref.run, runs);
     }
     if (is_folded) {
-        return push_folded(reader,
+        return push_folded(reader, NULL,
                            sweep != NULL ? stmt_of(&reader->db, SQL_RUN_ONE, ref.run)
                                          : level_of(reader, ref.run, page),
                            runs);

@@ -8,7 +8,7 @@
 
 /* A file has its row also if it was refused or is still on its way. Only large ones are
  * looked for, because each look is a round trip on a network file system. */
-#define CHECKED_BYTES_MIN (64 * 1024)
+#define CHECKED_BYTES_MIN (INT64_C(64) * 1024)
 
 static bool is_stored(const struct store_reader *reader, const char *hex)
 {
