@@ -29,7 +29,6 @@ LONG_CURVES = [
     "compare s/0 s/1",
     "table s",
     "export s",
-    "report s -o -",
 ]
 
 
