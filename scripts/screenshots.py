@@ -54,7 +54,7 @@ def views(winnow: str) -> list[tuple[str, str, int]]:
     return [
         ("web", "sweeps/train", 785),
         ("slices", "sweeps/train?plot=parameters", 868),
-        ("charts", f"sweeps/train?plot=charts&big=val_loss&lines={lines}", 1100),
+        ("charts", f"sweeps/train?plot=charts&lines={lines}", 880),
         ("front", "sweeps/few-terms", 1072),
         ("trial", f"runs/{best}", 886),
         ("compare", f"compare?runs={compared}", 1016),

@@ -29,6 +29,9 @@ export function useVisible(place: { current: HTMLElement | null }): boolean {
       setVisible(entries.at(-1)?.isIntersecting ?? false);
     }, { rootMargin: "50px" });
     if (place.current !== null) {
+      // The observer first reports after a frame.
+      const { top, bottom } = place.current.getBoundingClientRect();
+      setVisible(top < innerHeight && bottom > 0);
       watch.observe(place.current);
     }
     return () => {

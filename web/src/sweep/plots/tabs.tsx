@@ -75,7 +75,7 @@ Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.El
   if (columns.value.every(Number.isNaN)) {
     return (
       <Card><Empty title="Nothing to plot yet">
-        The plots appear when a {subject.noun} has a value
+        The plots appear when a {subject.noun} has ended with a value
         of {subject.metric === "" ? "a metric" : subject.metric}.
         The <a href={linkWith({ plot: "charts" })}>charts</a> follow running ones.</Empty></Card>
     );
