@@ -159,6 +159,14 @@ def group_of(key, value):
     return "0.1" if key.startswith("params") and value == "0.10" else value
 
 
+def shown_results(api, fields):
+    """Among its siblings, a parent without a metric is sorted by the result that its row shows."""
+    scope = {key: fields[key] for key in ("view", "experiments") if key in fields}
+    rows = api.v1("tree", flat=1, parents=1, limit=1000, columns="[]", **scope)["rows"]
+    return {(row["run_id"], "metrics." + best["metric"]): best.get("mean", best.get("value"))
+            for row in rows if (best := row.get("best"))}
+
+
 def check_tree(api, rng, selection):
     fields, runs = dict(selection.fields), list(selection.runs)
     mode = rng.choice(("level", "level", "flat", "group"))
@@ -176,9 +184,11 @@ def check_tree(api, rng, selection):
         runs = [run for run in runs if selection.children(run)]
     order = [(key, rng.random() < 0.5) for key in rng.sample((*KEYS, "run_name"), rng.randrange(3))]
     runs.sort(key=lambda run: (-run.start, run.id))
+    is_level = selection.parent or (mode == "level" and not fields["filter"])
+    shown = shown_results(api, fields) if is_level and order else {}
     for key, descending in reversed(order):
-        sort_by(runs, key, lambda run: run.name if key == "run_name" else run.values.get(key),
-                descending)
+        sort_by(runs, key, lambda run: run.name if key == "run_name" else run.values.get(
+            key, shown.get((run.id, key))), descending)
     if order:
         fields["order_by"] = ", ".join(quoted(key) + " desc" * down for key, down in order)
     offset, limit = rng.choice((0, rng.randrange(len(runs) + 2))), rng.choice((0, 1, 7, 40, 1000))
