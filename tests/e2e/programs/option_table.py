@@ -243,6 +243,8 @@ RESULTS = [
       for option in ["--bold", "--decimals", "--names", "--spread"]],
     Error("report g --by x [--average rank]", "needs a key"),
     TestedIn("report [--percent]", "e2e/results/test_paper_tables.py:figures"),
+    TestedIn("plot [--smooth]",
+             "e2e/storage/test_long_curves.py:smoothing_uses_all_points"),
     *[TestedIn(f"{verb} [{option}]", "e2e/results/test_paper_tables.py:figures")
       for verb in ["table", "plot"] for option in ["--names", "--percent", "--spread"]],
 
