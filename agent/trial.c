@@ -228,7 +228,9 @@ static void on_over(void *ctx)
     if (trial->upload != NULL) {
         save_upload_cancel(trial->upload);
     }
-    trial->restart = trial_preload_restart_cause(trial);
+    if (trial->restart == NULL) {
+        trial->restart = trial_preload_restart_cause(trial);
+    }
     trial->spoiled = work_dir_spoils_end(trial);
     trial->no_space = !trial->spoiled && work_dir_was_full(trial);
     if (trial->lost_files) {

@@ -142,6 +142,13 @@ static void log_state(struct trial *trial, struct str state, struct strbuf *repl
     }
 }
 
+static void log_cancel(struct trial *trial, struct str cause, struct strbuf *reply)
+{
+    mem_free(trial->restart);
+    trial->restart = mem_strndup(cause.ptr, cause.len);
+    strbuf_adds(reply, "ok");
+}
+
 static void
 log_usage(struct trial *trial, const struct request *r, struct strbuf *reply)
 {
@@ -170,6 +177,8 @@ static void answer_log(struct trial *trial, struct request *r, struct strbuf *re
         log_usage(trial, r, reply);
     } else if (str_eq_c(kind, "state")) {
         log_state(trial, r->field[HELPER_FIELD_NAME], reply);
+    } else if (str_eq_c(kind, "cancel")) {
+        log_cancel(trial, r->field[HELPER_FIELD_NAME], reply);
     } else {
         reply_error(reply, "cannot log a", kind);
     }

@@ -260,6 +260,8 @@ static_assert(sizeof(struct helper_term) == 24, "no padding");
  * range in VALUE, and in STEP a value that the program chose itself, if any. A log of
  * kind `state` has the state in NAME. One of kind `usage` is from the server of a
  * delegated trial, with user and system milliseconds and peak bytes in the last fields.
+ * One of kind `cancel` has a cause in NAME. The attempt then ends as cancelled, and so
+ * does its trial if the sweep has stopped; otherwise the trial is queued again.
  *
  * An artifact goes as a descriptor (SCM_RIGHTS): the agent may see other files by the
  * same path, and some that the trial must not read. Its answer comes when the agent has

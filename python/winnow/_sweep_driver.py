@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import dataclasses
 import json
+import math
 import os
 import select
 import signal
@@ -16,7 +17,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import IO, Any
 
 from winnow._program import WinnowError, error_from, program
@@ -193,11 +194,13 @@ class SweepDriver:
         """Runs `winnow VERB SWEEP WORDS…` and returns its JSON output."""
         return query_home(self.home, verb, self.id, *words)
 
-    def trials(self, known: Iterable[int] = (), is_urgent: bool = True) -> Iterator[EndedTrial]:
+    def trials(self, known: Iterable[int] = (), is_urgent: bool = True,
+               on_poll: Callable[[], float] = lambda: math.inf) -> Iterator[EndedTrial]:
         """Yields each ended trial once, including those of earlier runs, until the child exits.
 
         After Ctrl-C it yields the trials that still end, and then raises KeyboardInterrupt.
         It skips the numbers in `known`. `is_urgent`: the caller may affect later trials.
+        `on_poll` is called before each wait, and returns its longest duration in seconds.
         """
         self._yielded.update(known)
         while True:
@@ -212,9 +215,9 @@ class SweepDriver:
             if self.status is not None:
                 break
             # Queries get at most a third or a twentieth of the time, however short trials are.
-            self._wait_for_exit(min((2 if is_urgent else 19) * query_s, IDLE_POLL_S))
+            self._wait_for_exit(min((2 if is_urgent else 19) * query_s, IDLE_POLL_S, on_poll()))
             behind = self._ended_count < reported
-            self._read_reports(COMMIT_POLL_S if behind else IDLE_POLL_S)
+            self._read_reports(min(COMMIT_POLL_S if behind else IDLE_POLL_S, on_poll()))
         if self.interrupted:
             raise KeyboardInterrupt
 
@@ -249,9 +252,6 @@ class SweepDriver:
         except WinnowError:
             if self.query("show")["state"] in ("running", "paused"):
                 raise
-
-    def cancel(self, number: int, cause: str) -> None:
-        query_home(self.home, "stop", f"{self.id}/{number}", WINNOW_STOP_CAUSE=cause)
 
     def _interrupt(self) -> None:
         time.sleep(max(0.0, self._signalled_at + SIGNAL_GAP_S - time.monotonic()))

@@ -167,6 +167,8 @@ class LocalTrials:
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any],
               sweep: SweepDriver) -> int:
         """Completes and stores the entry, and returns the exit status."""
+        if objective.cancel_if_stopped(entry["index"], self._files):
+            return 0
         entry["params"] = agent.proposed_values()
         with self._driver.supervisor.running(self._files, entry), self._output.interruptible(trial):
             with _watching_interrupts(sweep, trial) as check:
@@ -179,10 +181,6 @@ class LocalTrials:
     def _serve(self, trial: server.DelegatedTrial, entry: dict[str, Any], sweep: SweepDriver,
                is_known: bool) -> None:
         try:
-            if not is_known and not self._files.try_start(entry["index"]):
-                sweep.cancel(entry["index"], "the script started no more trials")
-                sweep.wait_for(trial.connection.fileno())
-                return
             with trial.entered(), self._output.logged(trial):
                 status = (self._report_again(entry["index"]) if is_known
                           else self._call(trial, entry, sweep))

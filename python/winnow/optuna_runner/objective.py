@@ -253,11 +253,12 @@ def _log_end(trial: Any, metrics: list[str], is_constrained: bool) -> None:
     agent.log("state", "pruned" if trial.state == TrialState.PRUNED else "finished")
 
 
-def is_skipped(index: int, files: SweepDirectory) -> bool:
+def cancel_if_stopped(index: int, files: SweepDirectory) -> bool:
+    """Returns whether the trial must end without calling the objective."""
     if files.try_start(index):
         return False
-    agent.log("tag", RESULT_TAG, "skipped")
-    agent.log("state", "pruned")
+    files.wait_until_stopped()
+    agent.log("cancel", "the script started no more trials")
     return True
 
 

@@ -7,6 +7,7 @@ import contextlib
 import copy
 import dataclasses
 import json
+import math
 import os
 import pickle
 import shutil
@@ -148,17 +149,20 @@ class OptimizeCall:
         total = self._record["n_trials"]
         return None if total is None else max(0, total - self._count)
 
+    def _seconds_left(self) -> float:
+        timeout = self._arguments["timeout"]
+        return math.inf if timeout is None else float(self._started + timeout - time.monotonic())
+
     def _is_over(self) -> bool:
         """Like Optuna, it runs one trial however short the timeout is."""
-        timeout = self._arguments["timeout"]
-        timed_out = timeout is not None and (
-            timeout <= 0 or (self._count > 0 and time.monotonic() - self._started >= timeout))
+        timed_out = self._seconds_left() <= 0 and (
+            self._count > 0 or self._arguments["timeout"] <= 0)
         return bool(timed_out or self._study._stop_flag or self.error is not None)
 
     def _stop_reason(self) -> str:
         if self.error is not None:
             return f"{type(self.error).__name__} was raised"
-        if self._is_over() and not self._study._stop_flag:
+        if self._seconds_left() <= 0 and not self._study._stop_flag:
             return "the timeout has passed"
         if self._deferred and not self._study._stop_flag:
             return "trials were added to the study; a new sweep continues with them"
@@ -357,8 +361,8 @@ class OptimizeCall:
         local = LocalTrials(self._driver, self._study, self._arguments, sweep.job, files,
                             sweep.writer)
         with contextlib.ExitStack() as stack:
-            # Otherwise quick trials would run ahead of a callback that stops the study.
-            if self._is_sequential or (self._callbacks and self._options.pool is None):
+            # Otherwise quick trials would run ahead of a callback or an error that ends the study.
+            if self._options.pool is None:
                 stack.enter_context(files.handling_callbacks())
             if self._place is not Place.REPLAY:
                 listener = stack.enter_context(server.listening(files))
@@ -421,11 +425,19 @@ class OptimizeCall:
             self._is_stopping = True
             files.mark("stop")
             sweep.stop(drain=True, cause=self._stop_reason())
+            files.mark("stopped")
 
     def _follow(self, process: SweepDriver, sweep: _Sweep) -> None:
-        is_urgent = bool(self._callbacks or self._arguments["timeout"] is not None
-                         or self._is_sequential)
-        for trial in process.trials(sweep.seen if self._place is Place.DRIVER else (), is_urgent):
+        def watch_timeout() -> float:
+            """By the end of a trial, its agent has already started the next one."""
+            if (left := self._seconds_left()) > 0:
+                return left
+            self._stop_if_over(process, sweep.files)
+            return math.inf
+
+        known = sweep.seen if self._place is Place.DRIVER else ()
+        is_urgent = bool(self._callbacks or self._is_sequential)
+        for trial in process.trials(known, is_urgent, watch_timeout):
             entry = None if trial.number in sweep.seen else self._entry(trial)
             if entry is not None:
                 sweep.files.add_result(entry)
@@ -458,7 +470,7 @@ class OptimizeCall:
             time.sleep(0.2)
 
     def _entry(self, trial: EndedTrial) -> dict[str, Any] | None:
-        """None if the objective was never called."""
+        """None if the objective was never called. Earlier releases tag such a trial as skipped."""
         head = trial.tags.get(codec.RESULT_TAG, "")
         if head == "skipped" or (trial.state == "cancelled" and not head):
             return None

@@ -82,11 +82,17 @@ class SeparateTrials:
             traceback.print_exception(type(error), error, user_traceback(error))
             agent.exit_now(1)
 
+    def _may_affect_next_trial(self, result: dict[str, Any]) -> bool:
+        """The first result lets a timeout apply."""
+        return bool(self._arguments["callbacks"] or not result.get("caught", True)
+                    or result["added"] or any(result["study"].values())
+                    or (self._arguments["timeout"] is not None and not self._files.has_results()))
+
     def run(self, check: Callable[[dict[str, Any]], object]) -> int:
         """Returns the exit status. `check` may add to the result."""
         files, tracked, index = self._files, self._script_files, int(os.environ["WINNOW_TRIAL"])
         files.wait_for_callbacks(index)
-        if objective.is_skipped(index, files):
+        if objective.cancel_if_stopped(index, files):
             return 0
         tracked.written, tracked.read_back = set(), set()
         result, ended = self._call(index)
@@ -100,9 +106,8 @@ class SeparateTrials:
         status = objective.report(result, ended, text)
         if not files.has("ended"):
             files.publish(index, text)
-        if (self._arguments["callbacks"] or self._arguments["timeout"] is not None or status
-                or result["added"] or any(result["study"].values())):
-            files.request_callbacks(index)  # Otherwise the driver cannot affect the next trial.
+        if self._may_affect_next_trial(result):
+            files.request_callbacks(index)
         return status
 
     def close(self) -> None:

@@ -27,7 +27,8 @@ from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
 STARTED_BYTES_READ = 1 << 16
-CALLBACK_POLL_S = 0.005
+DRIVER_POLL_S = 0.005
+STOP_WAIT_S = 5.0
 # The system attribute with a trial's name in winnow, SWEEP/NUMBER.
 ORIGIN = "winnow:trial"
 # Empty unless a coordinator's job runs the script (client/launch/detached_command.c).
@@ -206,6 +207,9 @@ class SweepDirectory:
                     return
                 yield json.loads(line)
 
+    def has_results(self) -> bool:
+        return self.has("results") and os.path.getsize(self.path("results")) > 0
+
     def add_result(self, entry: dict[str, Any]) -> None:
         with open(self.path("results"), "a", encoding="utf-8") as file:
             file.write(json.dumps(entry) + "\n")
@@ -275,7 +279,13 @@ class SweepDirectory:
     def wait_for_callbacks(self, index: int) -> None:
         for name in set(self._unhandled()) - {f"unhandled-{index}"}:
             while self.has(name) and os.path.exists(f"/proc/{self._number('driver')}"):
-                time.sleep(CALLBACK_POLL_S)
+                time.sleep(DRIVER_POLL_S)
+
+    def wait_until_stopped(self) -> None:
+        """Until the driver has stopped the sweep, a cancelled trial would start again at once."""
+        end = time.monotonic() + STOP_WAIT_S
+        while not self.has("stopped") and time.monotonic() < end:
+            time.sleep(DRIVER_POLL_S)
 
     def try_start(self, index: int) -> bool:
         """False after the study was stopped: an agent starts its next trial before the driver
