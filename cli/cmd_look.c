@@ -19,6 +19,7 @@
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/tables/matrix_report.h"
+#include "client/connection/sweep_list.h"
 #include "client/launch/launch.h"
 #include "core/spec/spec_facts.h"
 #include "core/states.h"
@@ -50,6 +51,7 @@
 
 static const struct table_column trial_columns[] = {
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
+    { "study_number", "in study", OUTPUT_TEXT, TABLE_KEY },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "phase", "phase", OUTPUT_TEXT, TABLE_PLAIN },
@@ -73,6 +75,7 @@ static const struct table_column unranked_columns[] = {
 static const struct table_column best_columns[] = {
     { "cell", "cell", OUTPUT_TEXT, TABLE_KEY },
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
+    { "study_number", "in study", OUTPUT_TEXT, TABLE_KEY },
     { "value", "value", OUTPUT_TEXT, TABLE_KEY },
     { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
     { "values.*", "", OUTPUT_TEXT, TABLE_KEY },
@@ -254,6 +257,7 @@ static enum err_code ask(const struct opts *opts,
     if (look_query(look, question->verb, question->args, &answer, err) != ERR_OK) {
         return err->code;
     }
+    best_ref_warn_of_study(look, json_text(question->args, "ref"), output_say);
     if (json_is_array(answer)) {
         output_rows(answer, question->columns, question->columns_len, format,
                     output_width(), out);
@@ -491,6 +495,7 @@ say_findings(struct look *look, const struct opts *opts, enum output_format form
     AUTO_JSON json_t *findings = NULL;
     if (format != OUTPUT_TABLE || opt_given(opts, OPT_PREFER)
         || opt_given(opts, OPT_READ)) {
+        sweep_warn_of_study(look, arg_or_last(opts), output_say);
         return;
     }
     if (look_query(look, "findings", args, &findings, NULL) != ERR_OK) {

@@ -22,6 +22,7 @@
 #include "base/strbuf.h"
 #include "base/sys/fsx.h"
 #include "core/matrix_tags.h"
+#include "core/optuna_tags.h"
 #include "core/seed_tags.h"
 #include "core/tracking/tracking.h"
 #include "core/vocabulary.h"

@@ -6,6 +6,7 @@
 #include "cli/io/output.h"
 #include "core/gpu_share.h"
 #include "core/matrix_tags.h"
+#include "core/optuna_tags.h"
 #include "core/project_tags.h"
 #include "core/seed_tags.h"
 #include "core/tracking/tracking.h"
@@ -42,6 +43,7 @@ static const struct {
     { "stage", "checks" },
     { "trials", "starred" },
     { "trials", "size" },
+    { "run_id", "study_number" },
 };
 
 /* These were added to runs, in whichever list or export they appear. */
@@ -65,7 +67,8 @@ static const char *const added_tags[] = { "tags." TAG_FILES_WRITTEN,
                                           "tags." TAG_SEED_REMOVED,
                                           "tags." TAG_MATRIX_ORDER,
                                           "tags." TAG_MATRIX_MIXED,
-                                          "tags." TAG_CODE_LIBRARIES };
+                                          "tags." TAG_CODE_LIBRARIES,
+                                          "tags." TAG_OPTUNA_EARLIER };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs
  * may have had the same columns, which then stay. */

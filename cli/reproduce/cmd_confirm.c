@@ -12,6 +12,7 @@
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
+#include "client/connection/sweep_list.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/reports/confirm.h"
@@ -332,6 +333,7 @@ static void report_files(const struct where *where, const char *name)
         if (mixed != NULL) {
             output_say("%s", mixed);
         }
+        sweep_warn_of_study(look, name, output_say);
         final_report_files(&report, &out);
         output_chatter(strbuf_cstr(&out));
 

@@ -16,6 +16,7 @@
 #include "cli/run/resume.h"
 #include "cli/tables/tables.h"
 #include "client/connection/results.h"
+#include "client/connection/sweep_list.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
@@ -92,6 +93,7 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         || look_ask(look, "show", "ref", ref, &repro->trial, err) != ERR_OK) {
         return err->code;
     }
+    best_ref_warn_of_study(look, ref, output_say);
     const json_t *first = json_object_get(repro->trial, "stand_in");
     if (first != NULL) {
         AUTO_JSON json_t *trial = repro->trial;

@@ -66,17 +66,41 @@ use_stand_ins(struct look *look, const json_t *items, bool is_best, warn_fn *war
     }
 }
 
+/* The PARENT of PARENT/best; owned. NULL for any other reference. */
+static char *parent_of_best(const char *ref)
+{
+    const char *slash = strrchr(ref, '/');
+    return slash != NULL && strcmp(slash, "/best") == 0
+               ? mem_strndup(ref, (size_t)(slash - ref))
+               : NULL;
+}
+
+void sweep_warn_of_study(struct look *look, const char *sweep, warn_fn *warn)
+{
+    AUTO_JSON json_t *subject = NULL;
+    if (look_ask(look, "subject", "sweep", sweep, &subject, NULL) == ERR_OK
+        && json_str(subject, "study_note") != NULL) {
+        warn("%s", json_text(subject, "study_note"));
+    }
+}
+
+void best_ref_warn_of_study(struct look *look, const char *ref, warn_fn *warn)
+{
+    AUTO_FREE char *sweep = parent_of_best(ref);
+    if (sweep != NULL) {
+        sweep_warn_of_study(look, sweep, warn);
+    }
+}
+
 enum err_code sweep_list_runs(
     struct look *look, const char *ref, warn_fn *warn, json_t **out, struct err *err)
 {
-    const char *slash = strrchr(ref, '/');
-    AUTO_FREE char *head = slash != NULL && strcmp(slash, "/best") == 0
-                               ? mem_strndup(ref, (size_t)(slash - ref))
-                               : NULL;
+    AUTO_FREE char *head = parent_of_best(ref);
     AUTO_JSON json_t *cells = head != NULL ? sweep_list(look, head) : NULL;
     if (json_str(json_array_get(cells, 0), "name") == NULL) {
         *out = sweep_list(look, ref);
         use_stand_ins(look, *out, head != NULL, warn);
+        best_ref_warn_of_study(look, ref, warn);
         return ERR_OK;
     }
     *out = json_array();

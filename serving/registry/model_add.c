@@ -10,6 +10,7 @@
 #include "base/str.h"
 #include "base/sys/fsx.h"
 #include "base/text.h"
+#include "client/connection/sweep_list.h"
 
 /* The one folder among the files that MLflow would load a model from; ERR_USAGE when
  * there is none or several. */
@@ -52,6 +53,7 @@ find_run(const struct model_add *add, const char *run, json_t **out, struct err 
                        run, run, is_here ? ", or the directory, as ./" : "",
                        is_here ? run : "");
     }
+    best_ref_warn_of_study(add->look, run, add->where->warn);
     *out = json_incref(found);
     return ERR_OK;
 }

@@ -303,8 +303,14 @@ void findings_put_notes(json_t *findings)
         add_note(findings, kind, json_object_get(findings, kind),
                  is_edit ? print_edit : print_code_change);
     }
-    add_note(findings, "imported", json_object_get(findings, "imported"),
-             print_imported);
+    /* The results that `winnow optuna` imports are the study's earlier trials. */
+    const json_t *study_note = json_object_get(findings, "study_note");
+    if (study_note != NULL) {
+        add_note(findings, "study", study_note, print_warning);
+    } else {
+        add_note(findings, "imported", json_object_get(findings, "imported"),
+                 print_imported);
+    }
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
     add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
     add_note(findings, "erratic", json_object_get(findings, "erratic"), print_erratic);

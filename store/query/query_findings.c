@@ -12,6 +12,7 @@
 #include "core/spec/guess.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
+#include "store/query/study_note.h"
 #include "store/query/trial_repeats.h"
 
 /* The sample has so many of the best trials, of the first ones (which include the
@@ -761,6 +762,7 @@ json_t *query_findings(struct store_reader *reader, struct json_reader *args)
     }
     if (subject.kind == SUBJECT_SWEEP) {
         put_warnings(reader, result, subject.run);
+        subject_put_study_note(&subject, result);
     }
     findings_put_notes(result);
     return result;

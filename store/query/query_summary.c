@@ -8,6 +8,7 @@
 #include "store/query/budget.h"
 #include "store/query/query_matrix.h"
 #include "store/query/results/results.h"
+#include "store/query/study_note.h"
 
 #define METRICS_LISTED 200
 
@@ -32,6 +33,7 @@ static void put_subject(struct subject *subject, bool params, json_t *result)
     json_put(result, "metrics", subject_metrics(subject, METRICS_LISTED));
     json_put(result, "notes", subject_notes(subject, params));
     subject_put_best_mean(subject, result);
+    subject_put_study_note(subject, result);
 }
 
 static void put_best(const struct subject *subject, json_t *result)

@@ -59,6 +59,8 @@ export interface Summary extends Omit<Sweep, "metric" | "goal">, FoldMean {
 
 export interface Trial {
   number: number;
+  /** Its number in an Optuna study, if that differs. */
+  study_number?: number;
   /** Only of logged runs. */
   name?: string;
   /** What a user has renamed a trial to. */

@@ -10,6 +10,7 @@
 #include "base/loose_json.h"
 #include "client/mlflow/source_internal.h"
 #include "client/points/points.h"
+#include "core/optuna_tags.h"
 #include "core/tracking/tracking.h"
 #include "store/track/track.h"
 
@@ -256,7 +257,7 @@ static json_t *trial_run(struct study_source *self, const json_t *trial)
     if (json_object_get(trial, "tags") != NULL) {
         json_object_update(tags, json_object_get(trial, "tags"));
     } else {
-        json_copy_member(trial, "number", tags, "optuna.number");
+        json_copy_member(trial, "number", tags, TAG_OPTUNA_NUMBER);
         json_put_optional(tags, "optuna.state", pruned ? "PRUNED" : NULL);
     }
     json_copy_member(trial, "digest", tags, STUDY_DIGEST_TAG);

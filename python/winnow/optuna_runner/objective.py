@@ -279,6 +279,8 @@ def call(study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, An
     # Repeats of earlier releases' trials must keep their values.
     running = _Running.current = _Running(study, trial_id, job.get("avoids_bounds", False))
     try:
+        if str(running.trial.number) != agent.ENVIRONMENT["WINNOW_TRIAL"]:
+            agent.log("tag", sweep_file.NUMBER_TAG, str(running.trial.number))
         with opened_files() as opened:
             outcome = _evaluate(running, arguments, codec, check)
     finally:

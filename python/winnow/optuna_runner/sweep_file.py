@@ -17,6 +17,7 @@ from typing import Any
 
 from winnow._optuna_import import write_study
 from winnow.optuna_runner.script import Refused
+from winnow.optuna_runner.state import ORIGIN, all_trials
 
 TRIALS_MAX = 100_000_000
 # An import is limited to 5 MiB.
@@ -24,6 +25,9 @@ HISTORY_VALUES_MAX = 40_000
 STEP_DIGITS_MAX = 15
 STEP_METRIC = "intermediate"
 CONSTRAINT_METRIC = "constraint"
+# See core/optuna_tags.h.
+NUMBER_TAG = "optuna.number"
+EARLIER_TAG = "optuna.earlier"
 
 # Keys that the script determines.
 _RESERVED_KEYS = {"command", "config", "constraints", "enqueue", "forbid", "metrics", "objective",
@@ -269,6 +273,20 @@ def _command(options: Options, directory: str, delegates: bool) -> list[str]:
     return [word.replace("{", "{{").replace("}", "}}") for word in words]
 
 
+def _earlier_results(study: Any) -> dict[str, Any] | None:
+    trials = [trial for trial in all_trials(study) if trial.state.name == "COMPLETE"
+              and all(map(math.isfinite, trial.values)) and (worst_constraint(trial) or 0) <= 0]
+    if not trials:
+        return None
+    earlier: dict[str, Any] = {"count": len(trials)}
+    if len(study.directions) == 1:
+        sign = 1 if study.direction.name == "MINIMIZE" else -1
+        best = min(trials, key=lambda trial: sign * trial.value)
+        earlier["best"] = {"number": best.number, "value": float(best.value),
+                           "trial": best.system_attrs.get(ORIGIN)}
+    return earlier
+
+
 def sweep_document(study: Any, options: Options, name: str, directory: str,
                    n_trials: int | None, job: dict[str, Any]) -> dict[str, Any]:
     """`directory` has the job, and is relative to the project if that is packaged."""
@@ -295,6 +313,8 @@ def sweep_document(study: Any, options: Options, name: str, directory: str,
         document["objective"] = document.pop("objectives")[0]
     if job["is_constrained"]:
         document["constraints"] = [f"{CONSTRAINT_METRIC} <= 0"]
+    if earlier := _earlier_results(study):
+        document["tags"] = {EARLIER_TAG: json.dumps(earlier)}
     return document
 
 

@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "core/matrix_tags.h"
+#include "core/optuna_tags.h"
 #include "core/seed_tags.h"
 #include "core/tracking/tracking.h"
 #include "store/internal_sweep.h"

@@ -10,7 +10,7 @@ import { fetchBest } from "./best_trials";
 import type { Selection } from "./best_trials";
 import type { Column, Columns } from "./columns";
 import { GoalButtons } from "./objective";
-import { compareLink, paramsOf, trialLink, trialName } from "./subject";
+import { compareLink, numberInStudy, paramsOf, trialLink, trialName } from "./subject";
 import type { Subject } from "./subject";
 
 const COMPARED = 3;
@@ -62,7 +62,8 @@ Pick<Props, "subject" | "varying" | "columns"> & { trial: Trial }): JSX.Element 
     <>
       <div class="headline">
         <strong><Value value={trial.value} /></strong> <span class="quiet">{subject.metric}</span>
-        <a href={trialLink(subject, trial)}>{trialName(subject, trial.number, trial.name)}</a>
+        <a href={trialLink(subject, trial)}>
+          {trialName(subject, trial.number, trial.name) + numberInStudy(trial)}</a>
         {subject.logged ? null : <a href={trialLink(subject, trial, { at: "output" })}>output</a>}
       </div>
       {columns === undefined ? null : <Ties {...{ subject, trial, columns }} />}

@@ -103,6 +103,11 @@ export function trialName(subject: Subject, number: number, name?: string | null
     : `${subject.noun} ${number}`;
 }
 
+/** Optuna scripts print this number, and name their files after it. */
+export function numberInStudy({ study_number: number }: Trial): string {
+  return number === undefined ? "" : ` (${number} in the study)`;
+}
+
 export function trialLink(subject: Subject, trial: Trial, fields: Record<string, string> = {}):
 string {
   return linkTo(subject.logged ? ["runs", trial.run_id] : ["sweeps", subject.id, trial.number],

@@ -14,7 +14,7 @@ import { StarMark } from "../run/star";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
 import { clearSelection } from "../sweep/selection_bar";
-import { trialLink, trialName } from "../sweep/subject";
+import { numberInStudy, trialLink, trialName } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 import { Card, Empty, StateBadge, stateOf, Value } from "../ui";
@@ -127,6 +127,7 @@ JSX.Element {
     <tr>
       <NameCells run={trial} name={name} depth={0}>
         <a href={trialLink(subject, trial)}>{subject.logged ? name : trial.number}</a>
+        {numberInStudy(trial)}
         {trial.title === undefined ? null : ` ${trial.title}`}
         {trial.starred === true ? <> <StarMark /></> : null}
         {subject.logged ? <span data-number={trial.number} /> : null}
