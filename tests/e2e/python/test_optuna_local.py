@@ -203,8 +203,86 @@ def a_callback_stops_the_study(lab):
             assert len(study.trials) <= 2 + {slots} ** 2, len(study.trials)
         """, "--slots", str(slots))
         equal(lab.json("show", "last")["next"], "the same winnow optuna command")
+        equal({row["state"] for row in lab.json("trials")} - {"cancelled"}, {"finished"})
         if slots == 1:
-            equal((lab.counts("last")["finished"], lab.counts("last")["pruned"]), (3, 0))
+            equal(lab.counts("last")["finished"], 3)
+
+
+UNTIL_STOPPED = """
+            from winnow._sweep_driver import query_home
+            def is_stopped(): return query_home("home", "show", "last")["state"] == "stopped"
+"""
+
+
+def no_trial_starts_after_the_end(lab):
+    """Trial 0 keeps one of the two slots until the sweep has stopped."""
+    for options, timeout, ending in (
+            ((), None, "trial.study.stop()"), (OWN_PROCESSES, None, "trial.study.stop()"),
+            ((), None, "raise KeyError"), ((), 0.001, "pass")):
+        run(lab, UNTIL_STOPPED + f"""
+            import contextlib
+            def objective(trial):
+                if trial.number == 0:
+                    wait_until(is_stopped)
+                else:
+                    {ending}
+                return trial.suggest_float("x", 0, 1)
+            study = optuna.create_study()
+            with contextlib.suppress(KeyError):
+                study.optimize(objective, n_trials=50, timeout={timeout})
+            assert len(study.trials) == 2, states(study)
+        """, *options)
+        assert {row["state"] for row in lab.json("trials")[2:]} <= {"cancelled"}
+
+
+def a_timeout_applies_while_trials_run(lab):
+    run(lab, UNTIL_STOPPED + """
+            def objective(trial):
+                wait_until(lambda: trial.number == 0 or is_stopped())
+                return trial.suggest_float("x", 0, 1)
+            study = optuna.create_study()
+            study.optimize(objective, timeout=2)
+            assert len(study.trials) <= 3 and set(states(study)) == {"COMPLETE"}, states(study)
+    """)
+    equal(lab.json("show")["cause"], "the timeout has passed")
+
+
+def best_refers_to_the_study(lab):
+    """Its samplers import earlier trials or ignore them, and its trials run in each place."""
+    def extend(sampler, *options, slots=1):
+        return run(lab, f"""
+            study = optuna.create_study(storage="sqlite:///s.db", study_name="s",
+                                        load_if_exists=True, direction="maximize",
+                                        sampler=optuna.samplers.{sampler}())
+            values = [1, 5, 3, 2, 4, 5, 0, 6]
+            study.optimize(lambda t: 0 * t.suggest_float("x", 0, 1) + values[t.number], n_trials=2)
+            print(study.best_trial.number, end="")
+        """, *options, slots=slots).out
+
+    extend("TPESampler")
+    first = lab.json("show")["name"]
+    assert "study_number" not in lab.json("best") and "study" not in lab.winnow("best").err
+    for sampler, slots, numbers in ("TPESampler", 1, [2, 3]), ("RandomSampler", 2, [4, 5]):
+        best = extend(sampler, slots=slots)
+        equal([row["study_number"] for row in lab.json("trials")], numbers)
+        for words in "best", "best -k 2", "best -o json", "show last/best", "artifacts last/best":
+            note = " ".join(lab.winnow(*words.split()).err.split())
+            equal(note.count(f"best is its trial {best} (5)"), 1, words)
+            assert f"winnow show {first}/1" in note and "imported" not in note, note
+    equal(int(extend("TPESampler", *OWN_PROCESSES)), lab.json("best")["study_number"])
+    assert "study" not in lab.winnow("best").err
+    assert "in study" in lab.winnow("trials").out
+    header = lab.winnow("best", "-k", "2", "-o", "csv").out.splitlines()[0]
+    assert header.endswith(",distance,study_number"), header
+
+
+def a_partial_front_is_named(lab):
+    run(lab, """
+        study = optuna.create_study(directions=["minimize", "maximize"])
+        study.add_trial(optuna.trial.create_trial(values=[0, 1]))
+        study.optimize(lambda trial: [trial.suggest_float("x", 0, 1)] * 2, n_trials=2)
+    """, slots=1)
+    assert "the study's 1 earlier result" in " ".join(lab.winnow("best").err.split())
 
 
 def killed_driver_resumes(lab):
@@ -224,4 +302,6 @@ else:
          crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
-         a_callback_stops_the_study, optuna_runner.pruning, optuna_runner.interrupt)
+         a_callback_stops_the_study, no_trial_starts_after_the_end,
+         a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
+         optuna_runner.pruning, optuna_runner.interrupt)
