@@ -171,7 +171,7 @@ advise_retry(const struct where *where, const char *sweep, const json_t *trials)
                json_array_size(trials) == 1 ? "it" : "them", strbuf_cstr(&words));
 }
 
-/* `winnow optuna` stops sweeps and trials for the script, and says why. */
+/* `winnow optuna` stops sweeps for the script, and says why. */
 static const char *stop_cause(void)
 {
     return environ_or("WINNOW_STOP_CAUSE", "stopped from the command line");

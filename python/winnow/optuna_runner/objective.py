@@ -64,7 +64,7 @@ class AgentSampler(optuna.samplers.BaseSampler):
             return self._fixed[param_name]
         if "grid_id" in trial.system_attrs:
             return self._base.sample_independent(study, trial, param_name, param_distribution)
-        spec = parameter_spec(sweep_file.storable(param_distribution))
+        spec = parameter_spec(param_distribution)
         name = escape_name(param_name)
         inside = (_inside_bounds(self._proposed.get(name), param_distribution, trial.number)
                   if "float" in spec else [])
@@ -93,7 +93,7 @@ class AgentPruner(optuna.pruners.BasePruner):
 
 
 def log_param(name: str, distribution: Any, value: Any) -> None:
-    spec = parameter_spec(sweep_file.storable(distribution))
+    spec = parameter_spec(distribution)
     number = distribution.to_internal_repr(value)
     fixed = (spec["choice"][int(number)] if "choice" in spec
              else int(number) if "int" in spec else float(number))

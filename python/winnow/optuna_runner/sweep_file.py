@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import copy
-import decimal
 import functools
 import hashlib
 import inspect
@@ -22,7 +21,6 @@ from winnow.optuna_runner.state import ORIGIN, all_trials
 TRIALS_MAX = 100_000_000
 # An import is limited to 5 MiB.
 HISTORY_VALUES_MAX = 40_000
-STEP_DIGITS_MAX = 15
 STEP_METRIC = "intermediate"
 CONSTRAINT_METRIC = "constraint"
 # See core/optuna_tags.h.
@@ -318,23 +316,8 @@ def sweep_document(study: Any, options: Options, name: str, directory: str,
     return document
 
 
-def storable(distribution: Any) -> Any:
-    """Removes a step such as 1/3, because a sweep's steps are short decimals."""
-    if not isinstance(getattr(distribution, "step", None), float):
-        return distribution
-    numbers = [decimal.Decimal(repr(float(number))).normalize()
-               for number in (distribution.low, distribution.high, distribution.step)]
-    places = max(0, *(-int(number.as_tuple().exponent) for number in numbers))
-    if max(number.copy_abs() for number in numbers).scaleb(places) < 10 ** STEP_DIGITS_MAX:
-        return distribution
-    continuous = copy.copy(distribution)
-    continuous.step = None
-    return continuous
-
-
 def _history_trial(trial: Any, is_constrained: bool) -> Any:
     brief = copy.copy(trial)
-    brief.distributions = {name: storable(item) for name, item in trial.distributions.items()}
     brief.user_attrs, brief.system_attrs = {}, {}
     brief.intermediate_values = dict(sorted(trial.intermediate_values.items())[-1:])
     if is_constrained and (worst := worst_constraint(trial)) not in (None, math.inf):
