@@ -260,10 +260,15 @@ class SweepDriver:
         self._signalled_at = time.monotonic()
 
     def _forward_interrupts(self) -> None:
+        received_at = -math.inf
+
         def forward(*_: object) -> None:
-            # A signal to the process group may arrive again from a parent that passes it on.
-            if not self.interrupted or time.monotonic() - self._signalled_at > SIGNAL_GAP_S:
-                self.interrupted = True
+            # A signal to the process group may arrive again from a parent that passes it on,
+            # even while this handler runs.
+            nonlocal received_at
+            now = time.monotonic()
+            if now - received_at > SIGNAL_GAP_S:
+                received_at, self.interrupted = now, True
                 self._interrupt()
 
         if (threading.current_thread() is threading.main_thread()
