@@ -38,6 +38,10 @@ def choose_place(driver: Driver, n_jobs: int) -> Place:
     if options.is_default(n_jobs) and not options.quiet:
         driver.warn_once("slots", "trials run one at a time, as under Optuna; --slots N runs them "
                          "in parallel")
+    if options.keeps_files and not options.quiet:
+        driver.warn_once("copies", "with keep_files, trials run in copies of this directory, so "
+                         "the script cannot load the files that they save. Only those of the best "
+                         "few are kept: winnow artifacts last/best --to DIR")
     if not options.can_delegate:
         return Place.REPLAY
     if options.can_use_driver and options.is_sequential(n_jobs):

@@ -55,7 +55,7 @@ _WARNINGS = {
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
-               "not see that. Use --slots 1 on this machine, or trial.set_user_attr for results",
+               "not see that. Use {for_driver}, or trial.set_user_attr for results",
     "overwritten": "{} was overwritten by trial {}; put trial.number in its name, or pass "
                    "--slots 1",
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
@@ -574,8 +574,8 @@ class OptimizeCall:
 
     def _warn(self, kind: str, names: list[str], reference: str) -> None:
         if names:
-            self._driver.warn_once(f"{kind} {self._signature['site']}",
-                                   _WARNINGS[kind].format(quoted(names), reference))
+            self._driver.warn_once(f"{kind} {self._signature['site']}", _WARNINGS[kind].format(
+                quoted(names), reference, for_driver=self._options.for_driver))
 
     def _call_back(self, trial: Any) -> None:
         try:

@@ -98,9 +98,17 @@ class Options:
         self._limits = {given.get("--slots"), self.settings.get("run.parallel")} - {None}
         self._has_resources = bool(given.keys() & {"--cpus", "--gpus"}) or any(
             key.startswith("run.resources") for key in self.settings)
-        self.can_delegate = self.pool is None and all(key.startswith(_DELEGATED_KEYS)
-                                                      for key in self.settings)
-        self.can_use_driver = self.can_delegate and "run.resources.gpus" not in self.settings
+        separating = ["--pool"] if self.pool is not None else []
+        separating += [f"--set {key}" for key in self.settings
+                       if not key.startswith(_DELEGATED_KEYS)]
+        self.can_delegate = not separating
+        if "run.resources.gpus" in self.settings:
+            separating.append("--set run.resources.gpus")
+        self.can_use_driver = not separating
+        # For messages: the options with which trials run in the script's process.
+        self.for_driver = "--slots 1"
+        if separating:
+            self.for_driver += " without " + " and ".join(separating)
         self.run_words = [word for word in words if word not in ("--new", "--study-only")
                           and not word.startswith(("--home=", "--set=budget.trials=", "--submit="))]
         self.run_words += ["--", *(word.removeprefix("--submit=") for word in words
@@ -116,6 +124,11 @@ class Options:
         if trials is not None and not re.fullmatch("[1-9][0-9]{0,7}", trials):
             raise Refused(f"--set budget.trials is '{trials}', expected a positive integer")
         self.n_trials = None if trials is None else int(trials)
+
+    @property
+    def keeps_files(self) -> bool:
+        return any(key.startswith("keep_files") and value.lower() != "false"
+                   for key, value in self.settings.items())
 
     def is_default(self, n_jobs: int) -> bool:
         """Whether neither the options nor the script say how many trials run at a time."""
@@ -279,7 +292,7 @@ def _earlier_results(study: Any) -> dict[str, Any] | None:
     earlier: dict[str, Any] = {"count": len(trials)}
     if len(study.directions) == 1:
         sign = 1 if study.direction.name == "MINIMIZE" else -1
-        best = min(trials, key=lambda trial: sign * trial.value)
+        best = min(trials, key=lambda trial: sign * float(trial.value))
         earlier["best"] = {"number": best.number, "value": float(best.value),
                            "trial": best.system_attrs.get(ORIGIN)}
     return earlier
