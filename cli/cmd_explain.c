@@ -63,6 +63,17 @@ static void put_findings(struct look *look, json_t *sweep)
     json_put(sweep, "findings", findings);
 }
 
+/* The engine does not know the numbers of an Optuna study. */
+static void put_best_study_number(struct look *look, const char *id, json_t *sweep)
+{
+    AUTO_JSON json_t *best = NULL;
+    AUTO_FREE char *ref = mem_printf("%s/%lld", id, json_int(sweep, "best_trial"));
+    if (json_object_get(sweep, "best") != NULL
+        && look_ask(look, "show", "ref", ref, &best, NULL) == ERR_OK) {
+        json_copy_member(best, "study_number", sweep, "best_study_number");
+    }
+}
+
 /* Without a coordinator, the engine does not know that one is queued as a job. */
 static void put_wait_reason(struct look *look,
                             const struct where *where,
@@ -148,6 +159,10 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
     if (is_table
         && (json_flag(found, "interrupted") || json_str(found, "sweep_id") == NULL)) {
         put_wait_reason(look, &where, found, now);
+    }
+    if (is_table && json_str(found, "sweep_id") == NULL) {
+        put_best_study_number(look, json_text(found, "id"),
+                              json_object_get(now, "sweep"));
     }
     json_put(found, "now", now);
     if (is_table && json_flag(found, "interrupted")) {

@@ -100,6 +100,14 @@ static void add_failure(const json_t *found, struct strbuf *out)
     }
 }
 
+/* `number` may be NULL. */
+static void add_study_number(const json_t *number, struct strbuf *out)
+{
+    if (number != NULL) {
+        strbuf_addf(out, " (%lld in the study)", (long long)json_integer_value(number));
+    }
+}
+
 /* "digits/17 has been queued since 2026-01-31 23:59:59 UTC, 3m05s ago: cause", or
  * "digits/17 finished at …" */
 static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
@@ -118,8 +126,9 @@ static void add_head(const json_t *found, struct wall wall, struct strbuf *out)
                        : ended     ? ""
                        : was_ended ? "was "
                                    : "has been ";
-    strbuf_addf(out, "%s %s%s", json_text(found, "name"), verb,
-                json_text(found, "state"));
+    strbuf_adds(out, json_text(found, "name"));
+    add_study_number(json_object_get(found, "study_number"), out);
+    strbuf_addf(out, " %s%s", verb, json_text(found, "state"));
     if (json_text(found, "phase")[0] != '\0') {
         strbuf_addf(out, " (%s)", json_text(found, "phase"));
     }
@@ -433,7 +442,9 @@ static void add_counts(json_t *counts, const json_t *sweep, struct strbuf *out)
     if (json_object_get(sweep, "best") != NULL) {
         add_label("best", out);
         output_cell(json_object_get(sweep, "best"), out);
-        strbuf_addf(out, " by trial %lld\n", json_int(sweep, "best_trial"));
+        strbuf_addf(out, " by trial %lld", json_int(sweep, "best_trial"));
+        add_study_number(json_object_get(sweep, "best_study_number"), out);
+        strbuf_addc(out, '\n');
     }
 }
 

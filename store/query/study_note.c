@@ -37,9 +37,9 @@ static char *describe_earlier_best(struct db *db, const json_t *best)
     AUTO_FREE char *remedy = is_in_home(db, trial)
                                  ? mem_printf("see `winnow show %s`", trial)
                                  : mem_strdup("only the study has it");
-    return mem_printf("the study's best is its trial %lld (%g), from before this call "
-                      "of optimize: %s",
-                      (long long)json_int(best, "number"), json_num(best, "value"),
+    return mem_printf("the study's best value, %g, is from before this call of "
+                      "optimize (number %lld in the study): %s",
+                      json_num(best, "value"), (long long)json_int(best, "number"),
                       remedy);
 }
 

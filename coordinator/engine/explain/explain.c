@@ -207,11 +207,14 @@ static bool why_running(const struct asking *ask)
 /* ---- of trials that ended ---- */
 
 /* The command that lets it run again, behind the edit without which it would come to
- * the same end. */
+ * the same end. NULL for an Optuna script, whose study would not get the result. */
 static char *retry_command(const struct asking *ask)
 {
     const struct trial *trial = ask->trial;
     const char *edit = NULL;
+    if (trial->sweep->spec->of_optuna) {
+        return NULL;
+    }
     if (trial->outside != 0) {
         edit = ", so that the space includes its parameters";
     } else if (trial->state == TRIAL_FAILED && trial->last_end == END_TIMEOUT

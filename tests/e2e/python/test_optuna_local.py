@@ -250,14 +250,16 @@ def a_timeout_applies_while_trials_run(lab):
 def best_refers_to_the_study(lab):
     """Its samplers import earlier trials or ignore them, and its trials run in each place."""
     def extend(sampler, *options, slots=1):
-        return run(lab, f"""
+        result = run(lab, f"""
             study = optuna.create_study(storage="sqlite:///s.db", study_name="s",
                                         load_if_exists=True, direction="maximize",
                                         sampler=optuna.samplers.{sampler}())
             values = [1, 5, 3, 2, 4, 5, 0, 6]
             study.optimize(lambda t: 0 * t.suggest_float("x", 0, 1) + values[t.number], n_trials=2)
             print(study.best_trial.number, end="")
-        """, *options, slots=slots).out
+        """, *options, slots=slots)
+        assert "import" not in result.err, result
+        return result.out
 
     extend("TPESampler")
     first = lab.json("show")["name"]
@@ -267,11 +269,13 @@ def best_refers_to_the_study(lab):
         equal([row["study_number"] for row in lab.json("trials")], numbers)
         for words in "best", "best -k 2", "best -o json", "show last/best", "artifacts last/best":
             note = " ".join(lab.winnow(*words.split()).err.split())
-            equal(note.count(f"best is its trial {best} (5)"), 1, words)
+            equal(note.count(f"(number {best} in the study)"), 1, words)
             assert f"winnow show {first}/1" in note and "imported" not in note, note
     equal(int(extend("TPESampler", *OWN_PROCESSES)), lab.json("best")["study_number"])
     assert "study" not in lab.winnow("best").err
     assert "in study" in lab.winnow("trials").out
+    for ref in "last", "last/1":
+        assert "1 (7 in the study)" in lab.winnow("explain", ref).out
     header = lab.winnow("best", "-k", "2", "-o", "csv").out.splitlines()[0]
     assert header.endswith(",distance,study_number"), header
 
