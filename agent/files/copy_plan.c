@@ -399,7 +399,8 @@ static struct copy_purpose purpose_of(const struct copy_source *source)
     bool is_direct = source->package == NULL && !source->is_export;
     return (struct copy_purpose){
         .is_frozen = project->freeze && !source->is_export,
-        .is_for_config = is_direct && !project->keeps_files && !project->freeze,
+        .is_for_config = is_direct && !project->keeps_files && !project->freeze
+                         && !source->spec->of_optuna,
         .copies_large = is_direct && project->needs_copy && project->workdir == NULL
                         && !project->freeze,
         .is_for_container =

@@ -45,7 +45,8 @@ uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number)
     return number;
 }
 
-/* The rerun has none of the sweep's limits on files, but is just as isolated. */
+/* The rerun has none of the sweep's limits on files, but is just as isolated. That of
+ * an Optuna script always is: it would replace the model with the trial's number. */
 static bool keeps_files(const char *text)
 {
     AUTO_YAML struct yaml_node *root = NULL;
@@ -53,7 +54,8 @@ static bool keeps_files(const char *text)
         yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
             ? yaml_get(root, "keep_files")
             : NULL;
-    return key != NULL && !str_eq_nocase_c(str_from(key->text), "false");
+    return (key != NULL && !str_eq_nocase_c(str_from(key->text), "false"))
+           || strstr(text, OPTUNA_RUNNER) != NULL;
 }
 
 /* As YAML; NULL: those of `text`. A trial's own run, and the run with the first of the

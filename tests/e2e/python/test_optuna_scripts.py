@@ -116,7 +116,8 @@ def repeats_need_the_same_modules(lab):
 def repeats_draw_new_numbers(lab):
     lab.winnow("optuna", "--http", "none", "--slots", "2", PYTHON, lab.write("tune.py", (
         "import numpy, optuna, random\ndef objective(trial):\n"
-        "    print(random.random(), numpy.random.rand(), file=open('drawn', 'a'), flush=True)\n"
+        f"    with open({lab.path('drawn')!r}, 'a') as file:\n"
+        "        print(random.random(), numpy.random.rand(), file=file)\n"
         "    return trial.suggest_int('x', 0, 9)\n"
         "optuna.create_study().optimize(objective, n_trials=1)")))
     lab.winnow("confirm", "last", "--repeats", "3", "--http", "none")
@@ -124,6 +125,30 @@ def repeats_draw_new_numbers(lab):
     assert len(set(drawn)) == len(drawn) >= 6, drawn
     lab.winnow("reproduce", "last/0", "--http", "none")
     equal(set(lab.read("drawn").split()), set(drawn))
+
+
+SAVES_A_MODEL = """
+import optuna, os
+os.makedirs("models", exist_ok=True)
+numbers = []
+def objective(trial):
+    numbers.append(trial.number)
+    os.system(f"echo {os.urandom(8).hex()} > models/{trial.number}.txt")
+    return trial.suggest_int("x", 0, 9)
+optuna.create_study().optimize(objective, n_trials=1)
+"""
+
+
+def reruns_leave_the_model(lab):
+    lab.winnow("optuna", "--http", "none", PYTHON, lab.write("tune.py", SAVES_A_MODEL))
+    model = lab.read("models/0.txt")
+    lab.winnow("confirm", "last", "--repeats", "2", "--http", "none")
+    equal(lab.read("models/0.txt"), model)
+    again = lab.json("reproduce", "last/best", "--http", "none")["again"]
+    equal(lab.read("models/0.txt"), model)
+    equal([file["path"] for file in lab.json("artifacts", again)], ["winnow-files/models/0.txt"])
+    said = lab.winnow("optuna", "--http", "none", "--set", "keep_files=true", PYTHON, "tune.py").err
+    assert "cannot load the files" in said and "--slots 1 without --set keep_files" in said, said
 
 
 def bounds_are_avoided(lab):
@@ -187,6 +212,7 @@ else:
     os.environ["OPTUNA_PYTHON"] = PYTHON
     sys.path.insert(0, repo("tests", "peers"))
     import optuna_runner
-    main(optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
+    main(reruns_leave_the_model,
+         optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
          preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules,
          repeats_draw_new_numbers, bounds_are_avoided, modules_and_warnings)
