@@ -259,9 +259,11 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
     }
     local_sweep_say_changes(config->home, sweep);
     if (progress_shares_terminal()) {
-        /* The script imports only its own study, and has asked for each parameter. */
+        /* The script has asked for each parameter. */
         live_warnings_skip(&local->warnings, "identical");
-    } else {
+    }
+    /* An Optuna script imports only its own study. */
+    if (config->request.spec == NULL || !config->request.spec->of_optuna) {
         spec_file_report_imports(config->request.file, status, output_say);
     }
     if (!has_state(sweep, "running") && !has_state(sweep, "paused")) {

@@ -279,9 +279,6 @@ void spec_file_report_imports(const struct spec_file *file,
     if (file == NULL || status == NULL || strcmp(status, "created") != 0) {
         return;
     }
-    if (strstr(file->text, OPTUNA_RUNNER) != NULL) {
-        return; /* The results are the study's own. */
-    }
     for (size_t i = 0; i < json_array_size(file->import_lines); i++) {
         warn("%s", json_string_value(json_array_get(file->import_lines, i)));
     }

@@ -404,8 +404,9 @@ class OptimizeCall:
                                     ignore=shutil.ignore_patterns("results", "history.json"))
                 in_driver = self._place is Place.DRIVER
                 words = ["--slots=1"] if options.is_default(self._arguments["n_jobs"]) else []
-                if self._record["n_trials"] == 1 and self._driver.replayed and not options.quiet:
-                    words.append("--quiet")  # It is called in a loop.
+                is_in_loop = self._record["n_trials"] == 1 and self._driver.replayed
+                if (is_in_loop or self._arguments["show_progress_bar"]) and not options.quiet:
+                    words.append("--quiet")
                 sweep = stack.enter_context(SweepDriver(
                     files.path("sweep.yaml"), words + options.run_words, options.home,
                     {"WINNOW_SHARES_TERMINAL": "1"} if in_driver else {}, subprocess.DEVNULL))
