@@ -26,12 +26,24 @@ from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refuse
                                          find_module, notify, optimize_arguments, quoted,
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import OpenFiles
-from winnow.optuna_runner.state import EXIT_FILE, Run, all_trials, changed_files
+from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
 from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
 
 OPTUNA_MAJOR_MIN = 3
 SKIPPED = "the script did not reach the interrupted optimize"
+
+
+def _without_own_columns(trials_dataframe: Any) -> Any:
+    """Scripts save this table, so winnow's system attributes would change their files."""
+    own = {column for name in (ORIGIN, ADDED)
+           for column in (f"system_attrs_{name}", ("system_attrs", name))}
+
+    @functools.wraps(trials_dataframe)
+    def filtered(*args: Any, **kwargs: Any) -> Any:
+        table = trials_dataframe(*args, **kwargs)
+        return table.drop(columns=[column for column in table.columns if column in own])
+    return filtered
 
 
 class Driver:
@@ -222,6 +234,7 @@ class Driver:
         optuna.Study.optimize = optimize_on_agents
         optuna.Study.ask = refuse_ask
         optuna.Study.add_trial = add_trial_once
+        optuna.Study.trials_dataframe = _without_own_columns(optuna.Study.trials_dataframe)
         record_sampler_arguments(optuna)
         self.resumed_files.exempt_journals(optuna)
         self._studies.hide_later_trials(optuna)

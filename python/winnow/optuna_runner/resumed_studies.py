@@ -9,10 +9,7 @@ import weakref
 from collections.abc import Callable
 from typing import Any
 
-from winnow.optuna_runner.state import ORIGIN, Run, all_trials
-
-# The system attribute that identifies a trial that the script added or enqueued, RUN/CALL/COUNT.
-ADDED = "winnow:added"
+from winnow.optuna_runner.state import ADDED, ORIGIN, Run, all_trials
 
 
 class ResumedStudies:

@@ -31,6 +31,8 @@ DRIVER_POLL_S = 0.005
 STOP_WAIT_S = 5.0
 # The system attribute with a trial's name in winnow, SWEEP/NUMBER.
 ORIGIN = "winnow:trial"
+# The system attribute that identifies a trial that the script added or enqueued, RUN/CALL/COUNT.
+ADDED = "winnow:added"
 # Empty unless a coordinator's job runs the script (client/launch/detached_command.c).
 EXIT_FILE = os.environ.get("WINNOW_COMMAND_EXIT_FILE", "")
 
