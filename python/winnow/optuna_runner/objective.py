@@ -106,10 +106,12 @@ class _Running:
 
     current: _Running | None = None
 
-    def __init__(self, study: Any, trial_id: int, avoids_bounds: bool) -> None:
+    def __init__(self, study: Any, trial_id: int, job: dict[str, Any]) -> None:
         self._study = study
+        self._pruner = study.pruner if job.get("uses_script_pruner") else AgentPruner()
         self._lock = threading.RLock()
-        self.sampler = AgentSampler(study.sampler, avoids_bounds)
+        # Repeats of earlier releases' trials must keep their values.
+        self.sampler = AgentSampler(study.sampler, job.get("avoids_bounds", False))
         with self.asking_winnow():
             self.trial = optuna.Trial(study, trial_id)
         self.trial._cached_frozen_trial.intermediate_values.clear()  # of an interrupted attempt
@@ -119,7 +121,7 @@ class _Running:
         study = self._study
         with self._lock:
             before = study.sampler, study.pruner
-            study.sampler, study.pruner = self.sampler, AgentPruner()
+            study.sampler, study.pruner = self.sampler, self._pruner
             try:
                 yield
             finally:
@@ -276,8 +278,7 @@ def call(study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, An
     _patch_trials()
     imported = len(sys.modules)
     study._thread_local.cached_all_trials = None
-    # Repeats of earlier releases' trials must keep their values.
-    running = _Running.current = _Running(study, trial_id, job.get("avoids_bounds", False))
+    running = _Running.current = _Running(study, trial_id, job)
     try:
         if str(running.trial.number) != agent.ENVIRONMENT["WINNOW_TRIAL"]:
             agent.log("tag", sweep_file.NUMBER_TAG, str(running.trial.number))

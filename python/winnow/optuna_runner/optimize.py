@@ -311,10 +311,6 @@ class OptimizeCall:
                     else os.path.join(PACKAGED_DIRECTORY, name))
         document = sweep_file.sweep_document(self._study, self._options, name, location,
                                              min(filter(None, limits), default=None), job)
-        if document["stop"].get("pruner") not in ("none", "threshold") and any(
-                trial.intermediate_values for trial in self._study.get_trials(deepcopy=False)):
-            self._driver.warn_once("pruner", f"the pruner of sweep {name} does not compare with "
-                                   "the study's earlier trials, so it may prune less than Optuna")
         if self._arguments["n_jobs"] > 1:
             document["run"]["parallel"] = int(self._arguments["n_jobs"])
         os.makedirs(files.directory, mode=0o700, exist_ok=True)
@@ -356,8 +352,23 @@ class OptimizeCall:
         files.mark("added")
         return bool(added)
 
+    def _choose_pruner(self, sweep: _Sweep) -> None:
+        """winnow's pruners see only their sweep, whereas the script's sees the whole study."""
+        earlier = [trial for trial in all_trials(self._study) if not sweep.writer.owns(trial)]
+        pruner = sweep_file.stop_section(self._study, self._options).get("pruner")
+        if pruner in ("none", "threshold") or not any(one.intermediate_values for one in earlier):
+            return
+        if self._place is Place.REPLAY or any(
+                key.startswith("stop.") for key in self._options.settings):
+            self._driver.warn_once("pruner", f"the pruner of sweep {sweep.files.name} does not "
+                                   "compare with the study's earlier trials, so it may prune less "
+                                   "than Optuna")
+        else:  # Not in the stored job, because `confirm` and `reproduce` must not prune.
+            sweep.job["uses_script_pruner"] = True
+
     def _launch(self, sweep: _Sweep) -> SweepDriver:
         files = sweep.files
+        self._choose_pruner(sweep)
         local = LocalTrials(self._driver, self._study, self._arguments, sweep.job, files,
                             sweep.writer)
         with contextlib.ExitStack() as stack:

@@ -50,10 +50,11 @@ class StudyWriter:
         for index, number in enumerate(waiting):
             if number < len(trials) and trials[number].state == TrialState.WAITING:
                 self._ids[index] = trials[number]._trial_id
-        for trial in trials:
-            origin = trial.system_attrs.get(ORIGIN, "")
-            if origin.startswith(self._prefix):
-                self._ids[int(origin.removeprefix(self._prefix))] = trial._trial_id
+        for trial in filter(self.owns, trials):
+            self._ids[int(trial.system_attrs[ORIGIN].removeprefix(self._prefix))] = trial._trial_id
+
+    def owns(self, trial: Any) -> bool:
+        return bool(trial.system_attrs.get(ORIGIN, "").startswith(self._prefix))
 
     def get(self, index: int) -> Any:
         return self._storage.get_trial(self._ids[index])
@@ -101,7 +102,7 @@ class StudyWriter:
     def fail_running(self) -> None:
         """For trials that were cancelled when the sweep ended."""
         for trial in self._study.get_trials(deepcopy=False, states=(TrialState.RUNNING,)):
-            if trial.system_attrs.get(ORIGIN, "").startswith(self._prefix):
+            if self.owns(trial):
                 self._storage.set_trial_system_attr(trial._trial_id, "fail_reason",
                                                     "cancelled when the sweep stopped")
                 self._storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)

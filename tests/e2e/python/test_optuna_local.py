@@ -280,6 +280,25 @@ def best_refers_to_the_study(lab):
     assert header.endswith(",distance,study_number"), header
 
 
+def pruners_see_earlier_calls(lab):
+    for slots in 1, 2:
+        result = run(lab, """
+            def objective(trial):
+                trial.suggest_float("x", 0, 1)
+                for step in range(3):
+                    trial.report([5, 4, 7, 1][trial.number], step)
+                    if trial.should_prune(): raise optuna.TrialPruned
+                return 0
+            for pruner in optuna.pruners.MedianPruner(1), optuna.pruners.HyperbandPruner(1, 2):
+                study = optuna.create_study(pruner=pruner)
+                for _ in range(4): study.optimize(objective, n_trials=1)
+                print(states(study))
+        """, slots=slots)
+        plain = subprocess.run([PYTHON, "tune.py"], cwd=lab.folder, capture_output=True, text=True)
+        equal((result.out, result.out.count("PRUNED")), (plain.stdout, 2))
+        assert "pruner" not in result.err, result
+
+
 def a_partial_front_is_named(lab):
     run(lab, """
         study = optuna.create_study(directions=["minimize", "maximize"])
@@ -308,4 +327,4 @@ else:
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
          a_callback_stops_the_study, no_trial_starts_after_the_end,
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
-         optuna_runner.pruning, optuna_runner.interrupt)
+         pruners_see_earlier_calls, optuna_runner.pruning, optuna_runner.interrupt)
