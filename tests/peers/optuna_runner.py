@@ -5,7 +5,6 @@ import json
 import os
 import re
 import signal
-import subprocess
 import sys
 import textwrap
 
@@ -216,17 +215,6 @@ def several_calls(lab):
             note(name, "done")
         assert [t.params["x"] for t in study.trials].count(0.25) == 1
     """, slots=1)
-
-
-def tables_have_optunas_columns(lab):
-    printed = run(lab, """
-        study = optuna.create_study()
-        print(study.trials_dataframe().shape)
-        study.enqueue_trial({"x": 1})
-        study.optimize(lambda trial: trial.suggest_float("x", 0, 1), n_trials=2)
-        print(list(study.trials_dataframe()), list(study.trials_dataframe(multi_index=True)))
-    """, slots=1).out
-    equal(printed, subprocess.check_output([PYTHON, "tune.py"], cwd=lab.folder, text=True))
 
 
 def instances_as_choices(lab):
@@ -538,8 +526,7 @@ def samplers_and_pruners(lab):
 
 
 SCENARIOS = [basics, failures, stopping, pruning, objectives_and_constraints, several_calls,
-             instances_as_choices,
-         tables_have_optunas_columns, start_over, resume_in_memory, resume_in_sqlite, interrupt,
+             instances_as_choices, start_over, resume_in_memory, resume_in_sqlite, interrupt,
              on_slurm, storages_are_untouched, warnings, refusals, samplers_and_pruners,
              files_are_written_once, callbacks_in_sequence, exits_and_shared_samplers,
              resume_with_other_settings, caught_interrupt]

@@ -17,7 +17,7 @@ from winnow import _fork
 from winnow._program import WinnowError
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, codec, objective, seeds, server, variables, workers
-from winnow.optuna_runner.script_files import installed_files
+from winnow.optuna_runner.script_files import installed_files, reusing_directories
 from winnow.optuna_runner.separate import FILES_MAX, SeparateTrials
 from winnow.optuna_runner.state import SweepDirectory
 from winnow.optuna_runner.storages import close_connections
@@ -165,8 +165,9 @@ class LocalTrials:
             ended = self._writer.get(index)
             return objective.describe(study, ended, job, self._codec), ended
         template = objective.running_template(study, job, index, self._codec)
-        return objective.call(study, self._writer.write(index, template), self._arguments, job,
-                              self._codec, check)
+        with reusing_directories(self._files.directory_journal(index)):
+            return objective.call(study, self._writer.write(index, template), self._arguments, job,
+                                  self._codec, check)
 
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any],
               sweep: SweepDriver) -> int:

@@ -314,6 +314,7 @@ class OptimizeCall:
         if self._arguments["n_jobs"] > 1:
             document["run"]["parallel"] = int(self._arguments["n_jobs"])
         os.makedirs(files.directory, mode=0o700, exist_ok=True)
+        os.makedirs(files.path("directories"), exist_ok=True)
         sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
         write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))
         self._write_modules(files)

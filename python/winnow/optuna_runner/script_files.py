@@ -290,6 +290,31 @@ class ProtectedFiles(OpenFiles):
                 if _version(descriptor) != before]
 
 
+@contextlib.contextmanager
+def reusing_directories(journal: str) -> Iterator[None]:
+    """A trial that runs again may make the directories that its earlier attempt left. They are
+    listed in the file `journal` as they are made, because the process may be killed."""
+    left: set[bytes] = set()
+    with contextlib.suppress(OSError), io.FileIO(journal) as file:
+        left.update(file.readall().split(b"\0"))
+
+    def mkdir(original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
+        name = os.fsencode(path)
+        if name in left and os.path.isdir(path):
+            left.remove(name)
+            return
+        original(path, *args, **kwargs)
+        with contextlib.suppress(OSError), io.FileIO(journal, "a") as file:
+            file.write(name + b"\0")
+
+    previous = os.mkdir
+    _replace(os, "mkdir", mkdir)
+    try:
+        yield
+    finally:
+        os.mkdir = previous
+
+
 @functools.cache
 def installed_files() -> ProtectedFiles:
     """Called before libraries are preloaded too, because they keep references to `open`."""

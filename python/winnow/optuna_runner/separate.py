@@ -15,7 +15,7 @@ from winnow.optuna_runner import agent, objective, seeds, variables
 from winnow.optuna_runner.codec import Codec, encode_result
 from winnow.optuna_runner.history import History
 from winnow.optuna_runner.script import user_traceback
-from winnow.optuna_runner.script_files import installed_files
+from winnow.optuna_runner.script_files import installed_files, reusing_directories
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
 from winnow.optuna_runner.storages import SnapshotStorage, TrialStorage
 
@@ -75,7 +75,8 @@ class SeparateTrials:
         attrs = read_pickle(files.path("study")) if files.has("study") else self._snapshot
         seeds.diverge(objective.number_of(self._job, index), repeat)
         try:
-            return self._call_in_own_storage(index, attrs)
+            with reusing_directories(files.directory_journal(index)):
+                return self._call_in_own_storage(index, attrs)
         except (KeyboardInterrupt, SystemExit) as error:
             if os.getpid() != pid:
                 raise

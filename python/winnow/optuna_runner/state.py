@@ -6,6 +6,7 @@
         RUN/HASH              the trials of a study at some moment
         RUN/SWEEP/            job, sweep.yaml, history.json, modules.json, results, the study's
                               latest attributes, the snapshot of its call, and marker files
+            directories/N     the directories that trial N has made
 """
 from __future__ import annotations
 
@@ -191,6 +192,9 @@ class SweepDirectory:
 
     def path(self, name: str) -> str:
         return os.path.join(self.directory, name)
+
+    def directory_journal(self, index: int) -> str:
+        return self.path(f"directories/{index}")
 
     def has(self, name: str) -> bool:
         return os.path.exists(self.path(name))

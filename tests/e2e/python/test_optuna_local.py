@@ -165,6 +165,7 @@ BLOCKS = """
     def objective(trial):
         global last
         x = trial.suggest_float("x", 0, 1)
+        os.makedirs(f"{os.environ['WINNOW_SWEEP']}/{trial.number}")
         note("ran", trial.number)
         wait_until(lambda: trial.number != 1 or os.path.exists("go"))
         numbers.append(last := trial.number)
@@ -299,6 +300,17 @@ def pruners_see_earlier_calls(lab):
         assert "pruner" not in result.err, result
 
 
+def tables_have_optunas_columns(lab):
+    printed = run(lab, """
+        study = optuna.create_study()
+        print(study.trials_dataframe().shape)
+        study.enqueue_trial({"x": 1})
+        study.optimize(lambda trial: trial.suggest_float("x", 0, 1), n_trials=2)
+        print(list(study.trials_dataframe()), list(study.trials_dataframe(multi_index=True)))
+    """, slots=1).out
+    equal(printed, subprocess.check_output([PYTHON, "tune.py"], cwd=lab.folder, text=True))
+
+
 def a_partial_front_is_named(lab):
     run(lab, """
         study = optuna.create_study(directions=["minimize", "maximize"])
@@ -327,4 +339,5 @@ else:
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
          a_callback_stops_the_study, no_trial_starts_after_the_end,
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
-         pruners_see_earlier_calls, optuna_runner.pruning, optuna_runner.interrupt)
+         pruners_see_earlier_calls, tables_have_optunas_columns,
+         optuna_runner.pruning, optuna_runner.interrupt)

@@ -133,6 +133,7 @@ os.makedirs("models", exist_ok=True)
 numbers = []
 def objective(trial):
     numbers.append(trial.number)
+    os.mkdir(f"{trial.study.study_name}-{trial.number}")
     os.system(f"echo {os.urandom(8).hex()} > models/{trial.number}.txt")
     return trial.suggest_int("x", 0, 9)
 optuna.create_study().optimize(objective, n_trials=1)
