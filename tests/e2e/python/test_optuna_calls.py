@@ -1,0 +1,146 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Calls of Optuna's optimize that end early, or that continue a study."""
+import importlib.util
+import subprocess
+import sys
+
+from lab import equal, main, repo
+
+sys.path.insert(0, repo("tests", "peers"))
+from optuna_runner import OWN_PROCESSES, PYTHON, run  # noqa: E402
+
+
+def a_callback_stops_the_study(lab):
+    for slots in 1, 2:
+        run(lab, f"""
+            import time
+            def stop(study, trial):
+                time.sleep(0.1)
+                if len(study.trials) >= 3: study.stop()
+            study = optuna.create_study()
+            study.optimize(lambda t: t.suggest_float("x", 0, 1), n_trials=50, callbacks=[stop])
+            assert len(study.trials) <= 2 + {slots} ** 2, len(study.trials)
+        """, "--slots", str(slots))
+        equal(lab.json("show", "last")["next"], "the same winnow optuna command")
+        equal({row["state"] for row in lab.json("trials")} - {"cancelled"}, {"finished"})
+        if slots == 1:
+            equal(lab.counts("last")["finished"], 3)
+
+
+UNTIL_STOPPED = """
+            from winnow._sweep_driver import query_home
+            def is_stopped(): return query_home("home", "show", "last")["state"] == "stopped"
+"""
+
+
+def no_trial_starts_after_the_end(lab):
+    """Trial 0 keeps one of the two slots until the sweep has stopped."""
+    for options, timeout, ending in (
+            ((), None, "trial.study.stop()"), (OWN_PROCESSES, None, "trial.study.stop()"),
+            ((), None, "raise KeyError"), ((), 0.001, "pass")):
+        run(lab, UNTIL_STOPPED + f"""
+            import contextlib
+            def objective(trial):
+                if trial.number == 0:
+                    wait_until(is_stopped)
+                else:
+                    {ending}
+                return trial.suggest_float("x", 0, 1)
+            study = optuna.create_study()
+            with contextlib.suppress(KeyError):
+                study.optimize(objective, n_trials=50, timeout={timeout})
+            assert len(study.trials) == 2, states(study)
+        """, *options)
+        assert {row["state"] for row in lab.json("trials")[2:]} <= {"cancelled"}
+
+
+def a_timeout_applies_while_trials_run(lab):
+    run(lab, UNTIL_STOPPED + """
+            def objective(trial):
+                wait_until(lambda: trial.number == 0 or is_stopped())
+                return trial.suggest_float("x", 0, 1)
+            study = optuna.create_study()
+            study.optimize(objective, timeout=2)
+            assert len(study.trials) <= 3 and set(states(study)) == {"COMPLETE"}, states(study)
+    """)
+    equal(lab.json("show")["cause"], "the timeout has passed")
+
+
+def best_refers_to_the_study(lab):
+    """Its samplers import earlier trials or ignore them, and its trials run in each place."""
+    def extend(sampler, *options, slots=1):
+        result = run(lab, f"""
+            study = optuna.create_study(storage="sqlite:///s.db", study_name="s",
+                                        load_if_exists=True, direction="maximize",
+                                        sampler=optuna.samplers.{sampler}())
+            values = [1, 5, 3, 2, 4, 5, 0, 6]
+            study.optimize(lambda t: 0 * t.suggest_float("x", 0, 1) + values[t.number], n_trials=2)
+            print(study.best_trial.number, end="")
+        """, *options, slots=slots)
+        assert "import" not in result.err, result
+        return result.out
+
+    extend("TPESampler")
+    first = lab.json("show")["name"]
+    assert "study_number" not in lab.json("best") and "study" not in lab.winnow("best").err
+    for sampler, slots, numbers in ("TPESampler", 1, [2, 3]), ("RandomSampler", 2, [4, 5]):
+        best = extend(sampler, slots=slots)
+        equal([row["study_number"] for row in lab.json("trials")], numbers)
+        for words in "best", "best -k 2", "best -o json", "show last/best", "artifacts last/best":
+            note = " ".join(lab.winnow(*words.split()).err.split())
+            equal(note.count(f"(number {best} in the study)"), 1, words)
+            assert f"winnow show {first}/1" in note and "imported" not in note, note
+    equal(int(extend("TPESampler", *OWN_PROCESSES)), lab.json("best")["study_number"])
+    assert "study" not in lab.winnow("best").err
+    assert "in study" in lab.winnow("trials").out
+    for ref in "last", "last/1":
+        assert "1 (7 in the study)" in lab.winnow("explain", ref).out
+    header = lab.winnow("best", "-k", "2", "-o", "csv").out.splitlines()[0]
+    assert header.endswith(",distance,study_number"), header
+
+
+def pruners_see_earlier_calls(lab):
+    for slots in 1, 2:
+        result = run(lab, """
+            def objective(trial):
+                trial.suggest_float("x", 0, 1)
+                for step in range(3):
+                    trial.report([5, 4, 7, 1][trial.number], step)
+                    if trial.should_prune(): raise optuna.TrialPruned
+                return 0
+            for pruner in optuna.pruners.MedianPruner(1), optuna.pruners.HyperbandPruner(1, 2):
+                study = optuna.create_study(pruner=pruner)
+                for _ in range(4): study.optimize(objective, n_trials=1)
+                print(states(study))
+        """, slots=slots)
+        plain = subprocess.run([PYTHON, "tune.py"], cwd=lab.folder, capture_output=True, text=True)
+        equal((result.out, result.out.count("PRUNED")), (plain.stdout, 2))
+        assert "pruner" not in result.err, result
+
+
+def tables_have_optunas_columns(lab):
+    printed = run(lab, """
+        study = optuna.create_study()
+        print(study.trials_dataframe().shape)
+        study.enqueue_trial({"x": 1})
+        study.optimize(lambda trial: trial.suggest_float("x", 0, 1), n_trials=2)
+        print(list(study.trials_dataframe()), list(study.trials_dataframe(multi_index=True)))
+    """, slots=1).out
+    equal(printed, subprocess.check_output([PYTHON, "tune.py"], cwd=lab.folder, text=True))
+
+
+def a_partial_front_is_named(lab):
+    run(lab, """
+        study = optuna.create_study(directions=["minimize", "maximize"])
+        study.add_trial(optuna.trial.create_trial(values=[0, 1]))
+        study.optimize(lambda trial: [trial.suggest_float("x", 0, 1)] * 2, n_trials=2)
+    """, slots=1)
+    assert "the study's 1 earlier result" in " ".join(lab.winnow("best").err.split())
+
+
+if importlib.util.find_spec("optuna") is None:
+    print("skipped: python3-optuna is not installed")
+else:
+    main(a_callback_stops_the_study, no_trial_starts_after_the_end,
+         a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
+         pruners_see_earlier_calls, tables_have_optunas_columns)
