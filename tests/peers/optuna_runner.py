@@ -334,6 +334,7 @@ def on_slurm(lab):
         wait_for("two blocked trials", lambda: len(lab.lines("blocked")) == 2 or not driver.alive())
         assert driver.alive(), driver.err()
         equal(set(slurm.ask("squeue", "-h", "-o", "%j").split()), {"mine"}, "names of jobs")
+        wait_for("the end of the callbacks", lambda: handled_trials(lab) == 3)
         driver.kill()
         slurm.ask("scancel", slurm.jobs("running")[0])
         wait_for("the end of the job", lambda: len(slurm.jobs()) < 2)
