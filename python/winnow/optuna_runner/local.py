@@ -33,7 +33,7 @@ class Place(enum.Enum):
     REPLAY = enum.auto()
 
 
-def choose_place(driver: Driver, n_jobs: int) -> Place:
+def explain_options(driver: Driver, n_jobs: int) -> None:
     options = driver.options
     if options.is_default(n_jobs) and not options.quiet:
         driver.warn_once("slots", "trials run one at a time, as under Optuna; --slots N runs them "
@@ -41,7 +41,11 @@ def choose_place(driver: Driver, n_jobs: int) -> Place:
     if options.keeps_files and not options.quiet:
         driver.warn_once("copies", "with keep_files, trials run in copies of this directory, so "
                          "the script cannot load the files that they save. Only those of the best "
-                         "few are kept: winnow artifacts last/best --to DIR")
+                         "trials are kept: winnow artifacts last/best --to DIR")
+
+
+def choose_place(driver: Driver, n_jobs: int) -> Place:
+    options = driver.options
     if not options.can_delegate:
         return Place.REPLAY
     if options.can_use_driver and options.is_sequential(n_jobs):

@@ -24,7 +24,7 @@ from optuna.trial import TrialState
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
-from winnow.optuna_runner.local import LocalTrials, Place, choose_place
+from winnow.optuna_runner.local import LocalTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, all_trials, read_pickle,
@@ -172,6 +172,7 @@ class OptimizeCall:
         restore_generators = seeds.save_state()
         self._study._stop_flag = False
         self._study._thread_local.in_optimize_loop = True
+        explain_options(self._driver, self._arguments["n_jobs"])
         self._progress = _ProgressBar(self._arguments["show_progress_bar"],
                                       self._record["n_trials"], self._arguments["timeout"])
         try:
