@@ -194,6 +194,9 @@ void trial_data_destroy(struct trial_data *data);
 
 struct trial_inputs;
 
+/* Optuna scripts name their models after the trial's number, which a repeat shares.
+ * Such a repeat gets a copy, and treats all existing files as older than its sweep. */
+bool trial_would_replace_first_run(const struct trial *trial);
 /* Where it works; it gets a copy of the project if the sweep needs that. */
 enum err_code trial_work_dir_take(struct trial *trial,
                                   const char **dir_out,

@@ -473,30 +473,32 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
     }
     AUTO_FREE char *work_dir = project_workdir(&spec->project, root);
     AUTO_FREE char *token = tracking_token(trial->agent->tracking, trial->name);
-    struct trial_words words = { .spec = spec,
-                                 .seed = start->has_seed
-                                             ? start->seed
-                                             : spec_run_seed(spec, trial->key.trial),
-                                 .sweep_id = trial->sweep->sweep_id,
-                                 .experiment = trial->sweep->experiment,
-                                 .experiment_id = trial->sweep->experiment_id,
-                                 .key = trial->key,
-                                 .run_id = &trial->run_id,
-                                 .tracking_token = token,
-                                 .x = start->x,
-                                 .gpu_mask = trial->gpu_mask,
-                                 .cpus = start->cpus,
-                                 .work_dir = work_dir,
-                                 .project_root = root,
-                                 .sweep_created_ms = trial->sweep->created_ms,
-                                 .original_root = work_copy_original(trial->project),
-                                 .is_sent = prepared_is_sent(trial->prepared),
-                                 .tmp_dir = trial->scratch->dir,
-                                 .params_path = trial->scratch->params_path,
-                                 .artifacts_dir = trial_artifacts_dir(trial),
-                                 .checkpoint_dir = trial->checkpoint_dir,
-                                 .environment = trial->prepared->env,
-                                 .launcher = trial_preload_launcher(trial) };
+    struct trial_words words = {
+        .spec = spec,
+        .seed = start->has_seed ? start->seed : spec_run_seed(spec, trial->key.trial),
+        .sweep_id = trial->sweep->sweep_id,
+        .experiment = trial->sweep->experiment,
+        .experiment_id = trial->sweep->experiment_id,
+        .key = trial->key,
+        .run_id = &trial->run_id,
+        .tracking_token = token,
+        .x = start->x,
+        .gpu_mask = trial->gpu_mask,
+        .cpus = start->cpus,
+        .work_dir = work_dir,
+        .project_root = root,
+        .sweep_created_ms = trial_would_replace_first_run(trial)
+                                ? clock_wall().ms
+                                : trial->sweep->created_ms,
+        .original_root = work_copy_original(trial->project),
+        .is_sent = prepared_is_sent(trial->prepared),
+        .tmp_dir = trial->scratch->dir,
+        .params_path = trial->scratch->params_path,
+        .artifacts_dir = trial_artifacts_dir(trial),
+        .checkpoint_dir = trial->checkpoint_dir,
+        .environment = trial->prepared->env,
+        .launcher = trial_preload_launcher(trial)
+    };
     trial_resume_add_words(trial, &words);
     trial->data = trial_data_create(trial, &words);
     trial->inputs = trial_inputs_create(&words);

@@ -39,8 +39,7 @@ static void warn_if_original_is_missing(const struct trial *trial)
     }
 }
 
-/* Optuna scripts name their models after the trial's number, which a repeat shares. */
-static bool would_replace_first_run(const struct trial *trial)
+bool trial_would_replace_first_run(const struct trial *trial)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
     return spec->of_optuna && spec->project.copying == PROJECT_COPYING_AUTO
@@ -54,7 +53,7 @@ trial_work_dir_take(struct trial *trial, const char **dir_out, struct err *err)
     struct prepared *prepared = trial->prepared;
     bool packaged = prepared->project.fd >= 0;
     *dir_out = prepared->root;
-    if (!project_copies(project, packaged) && !would_replace_first_run(trial)) {
+    if (!project_copies(project, packaged) && !trial_would_replace_first_run(trial)) {
         return ERR_OK;
     }
     /* The archive that `winnow reproduce` runs is a package, which names its directory.

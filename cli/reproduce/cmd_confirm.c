@@ -29,10 +29,15 @@
 
 /* Only a matrix has the first one. */
 static const struct output_column columns[] = {
-    { "cell", "cell", OUTPUT_TEXT },     { "trial", "trial", OUTPUT_TEXT },
-    { "value", "value", OUTPUT_TEXT },   { "interval", "±", OUTPUT_TEXT },
-    { "runs", "runs", OUTPUT_TEXT },     { "first", "first run", OUTPUT_TEXT },
-    { "params.*", "", OUTPUT_TEXT },     { "verdict", "", OUTPUT_TEXT },
+    { "cell", "cell", OUTPUT_TEXT },
+    { "trial", "trial", OUTPUT_TEXT },
+    { "study_number", "in study", OUTPUT_RARE },
+    { "value", "value", OUTPUT_TEXT },
+    { "interval", "±", OUTPUT_TEXT },
+    { "runs", "runs", OUTPUT_TEXT },
+    { "first", "first run", OUTPUT_TEXT },
+    { "params.*", "", OUTPUT_TEXT },
+    { "verdict", "", OUTPUT_TEXT },
     { "failed", "failed", OUTPUT_RARE },
 };
 
@@ -65,6 +70,7 @@ static json_t *make_row(const struct confirm *confirm, size_t i)
     json_put(row, "params", json_incref(json_object_get(finalist->trial, "params")));
     json_put_str(row, "verdict", verdict_of(confirm, i));
     json_put_i64(row, "failed", finalist_failures(finalist));
+    json_copy_member(finalist->trial, "study_number", row, "study_number");
     return row;
 }
 
@@ -333,6 +339,7 @@ static void report_files(const struct where *where, const char *name)
         if (mixed != NULL) {
             output_say("%s", mixed);
         }
+        kept_files_warn_replaced(sweep);
         sweep_warn_of_study(look, name, output_say);
         final_report_files(&report, &out);
         output_chatter(strbuf_cstr(&out));

@@ -451,6 +451,7 @@ static void locate_files(const struct reproduction *repro)
     struct err err = { 0 };
     if (look_open(&repro->where, &look, &err) == ERR_OK
         && look_ask(look, "show", "ref", repro->new_id, &sweep, &err) == ERR_OK) {
+        kept_files_warn_replaced(sweep);
         kept_files_warn(look, &repro->where, sweep);
         kept_files_locate(look, &repro->where, sweep, json_text(sweep, "name"), &out);
         output_chatter(strbuf_cstr(&out));

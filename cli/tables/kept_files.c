@@ -271,6 +271,14 @@ void kept_files_warn(struct look *look, const struct where *where, const json_t 
     kept_files_warn_gone(look, where, best, id);
 }
 
+void kept_files_warn_replaced(const json_t *sweep)
+{
+    const char *warning = json_str(json_object_get(sweep, "tags"), TAG_FILES_REPLACED);
+    if (warning != NULL) {
+        output_say("%s", warning);
+    }
+}
+
 void kept_files_warn_of_best(struct look *look,
                              const struct where *where,
                              const json_t *best,

@@ -105,6 +105,8 @@ void kept_files_warn_of_best(struct look *look,
                              const char *name);
 /* The same for the best trial of `sweep`. */
 void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep);
+/* Names the backup, if a trial has replaced a file outside its working copy. */
+void kept_files_warn_replaced(const json_t *sweep);
 
 /* ---- list.c: prints a paginated list of any length as a table. */
 

@@ -97,6 +97,10 @@ def best_refers_to_the_study(lab):
         assert "1 (7 in the study)" in lab.winnow("explain", ref).out
     header = lab.winnow("best", "-k", "2", "-o", "csv").out.splitlines()[0]
     assert header.endswith(",distance,study_number"), header
+    confirm = "confirm", "last", "--repeats", "2", "--http", "none"
+    assert "in study" in lab.winnow(*confirm).out
+    header = lab.winnow(*confirm, "-o", "csv").out.splitlines()[0]
+    assert header.endswith(",failed,study_number"), header
 
 
 def pruners_see_earlier_calls(lab):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs a few scenarios of tests/peers/optuna_runner.py with the system's Optuna."""
 import os
+import re
 import subprocess
 import sys
 
@@ -152,6 +153,17 @@ def reruns_leave_the_model(lab):
     assert "cannot load the files" in said and "--slots 1 without --set keep_files" in said, said
 
 
+def reruns_back_up_a_model_with_an_absolute_path(lab):
+    path = os.path.realpath(lab.path("models"))
+    lab.write("tune.py", SAVES_A_MODEL.replace("> models", f"> {path}"))
+    lab.winnow("optuna", "--http", "none", PYTHON, "tune.py")
+    for words in ("confirm", "last", "--repeats", "2"), ("reproduce", "last/best"):
+        model = lab.read("models/0.txt")
+        said = lab.winnow(*words, "--http", "none").err
+        backup, = set(re.findall(r"is kept below '(.*)'", said))
+        equal(lab.read(f"{backup}{path}/0.txt"), model)
+
+
 def bounds_are_avoided(lab):
     lab.winnow("optuna", "--http", "none", "--slots", "1", PYTHON, lab.write("tune.py", BOUNDS))
     lab.winnow("confirm", "last", "--top", "2", "--repeats", "2", "--http", "none")
@@ -213,7 +225,7 @@ else:
     os.environ["OPTUNA_PYTHON"] = PYTHON
     sys.path.insert(0, repo("tests", "peers"))
     import optuna_runner
-    main(reruns_leave_the_model,
+    main(reruns_leave_the_model, reruns_back_up_a_model_with_an_absolute_path,
          optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
          preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules,
          repeats_draw_new_numbers, bounds_are_avoided, modules_and_warnings)
