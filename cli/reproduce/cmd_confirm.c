@@ -204,6 +204,10 @@ static void print_conclusion(const struct confirm *confirm)
     } else {
         output_say("trial %u is significantly better than the others", number);
     }
+    if (json_object_get(winner->trial, "study_number") != NULL) {
+        output_say("trial %u is number %lld in the study", number,
+                   (long long)json_int(winner->trial, "study_number"));
+    }
 }
 
 static void print_guess(const struct confirm *confirm, const struct finalist *guess)

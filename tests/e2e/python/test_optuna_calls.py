@@ -98,7 +98,8 @@ def best_refers_to_the_study(lab):
     header = lab.winnow("best", "-k", "2", "-o", "csv").out.splitlines()[0]
     assert header.endswith(",distance,study_number"), header
     confirm = "confirm", "last", "--repeats", "2", "--http", "none"
-    assert "in study" in lab.winnow(*confirm).out
+    result = lab.winnow(*confirm)
+    assert "in study" in result.out and "trial 1 is number 7 in the study" in result.err, result
     header = lab.winnow(*confirm, "-o", "csv").out.splitlines()[0]
     assert header.endswith(",failed,study_number"), header
 
