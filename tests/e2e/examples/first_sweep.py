@@ -8,7 +8,7 @@ import shutil
 import subprocess
 import sys
 
-from lab import main, repo
+from lab import DEADLINE_S, equal, main, repo
 
 
 def has_module(name):
@@ -39,7 +39,9 @@ def sweep(lab, example, *command, trials=30, guesses=0):
     assert text.count("CHECK") == guesses, text
     lab.winnow("plan", "sweep.yaml")
     lab.write("sweep.yaml", text.replace("trials: 60", f"trials: {trials}"))
-    lab.winnow("run", "sweep.yaml", "--quiet")
+    run = lab.start("run", "sweep.yaml", "--quiet")
+    # On a busy machine, 50 real trainings take over a minute.
+    equal(run.wait(5 * DEADLINE_S), 0, run.err())
     return lab.json("best", "last")
 
 
