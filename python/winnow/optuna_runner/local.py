@@ -17,7 +17,9 @@ from winnow import _fork
 from winnow._program import WinnowError
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, codec, objective, seeds, server, variables, workers
-from winnow.optuna_runner.script_files import installed_files, reusing_directories
+from winnow.optuna_runner.attempts import Appends, reusing_directories
+from winnow.optuna_runner.script import notify, quoted
+from winnow.optuna_runner.script_files import installed_files
 from winnow.optuna_runner.separate import FILES_MAX, SeparateTrials
 from winnow.optuna_runner.state import SweepDirectory
 from winnow.optuna_runner.storages import close_connections
@@ -41,7 +43,7 @@ def explain_options(driver: Driver, n_jobs: int) -> None:
     if options.keeps_files and not options.quiet:
         driver.warn_once("copies", "with keep_files, trials run in copies of this directory, so "
                          "the script cannot load the files that they save. Only those of the best "
-                         "trials are kept: winnow artifacts last/best --to DIR")
+                         "trials are kept, as artifacts; keep_files.best sets their number")
 
 
 def choose_place(driver: Driver, n_jobs: int) -> Place:
@@ -129,10 +131,9 @@ class LocalTrials:
             tracked = installed_files()
             native = {path for path, _ in _modified_times(names) - before} - tracked.appended
             result["written"] = sorted(filter(os.path.isfile, tracked.written | native))[:FILES_MAX]
-            self._driver.open_files.flush()
 
         self._restore_generators()
-        return trials.run(add_written)
+        return trials.run(self._driver.open_files, add_written)
 
     @contextlib.contextmanager
     def _worker(self) -> Iterator[Callable[[], int]]:
@@ -162,6 +163,15 @@ class LocalTrials:
             objective.log_param(name, ended.distributions[name], value)
         return objective.report(result, ended, entry["result"])
 
+    def _undo_earlier_attempt(self, index: int) -> Appends:
+        backend = getattr(self._study._storage, "_backend", None)
+        appends = Appends(self._files.append_journal(), getattr(backend, "_file_path", None))
+        backup = self._files.path("removed-lines")
+        if (paths := appends.remove_earlier(backup)) and not self._driver.options.quiet:
+            notify(f"trial {self._files.name}/{index} runs again, so the lines that it had added "
+                   f"to {quoted(paths)} were moved to '{os.path.relpath(backup)}'")
+        return appends
+
     def _evaluate(self, index: int, check: Callable[[bool], None]) -> tuple[dict[str, Any], Any]:
         """In the script's own study, where an interrupted trial stays running until it resumes."""
         study, job = self._study, self._job
@@ -169,9 +179,12 @@ class LocalTrials:
             ended = self._writer.get(index)
             return objective.describe(study, ended, job, self._codec), ended
         template = objective.running_template(study, job, index, self._codec)
+        trial_id, appends = self._writer.write(index, template), self._undo_earlier_attempt(index)
         with reusing_directories(self._files.directory_journal(index)):
-            return objective.call(study, self._writer.write(index, template), self._arguments, job,
-                                  self._codec, check)
+            with appends.recording(self._driver.open_files):
+                result, ended = objective.call(study, trial_id, self._arguments, job, self._codec,
+                                               check)
+        return {**result, "warnings": {"appended": appends.repeated()}}, ended
 
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any],
               sweep: SweepDriver) -> int:

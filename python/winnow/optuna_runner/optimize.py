@@ -61,6 +61,7 @@ _WARNINGS = {
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
               "same time may get each other's results. Put trial.number in the name, or use "
               "--slots 1",
+    "appended": "{} may have some lines twice, because trial {} was interrupted and ran again",
     "files": "{} changed while the study was running, and trial {} uses the new version",
     "constraint": "a library calls {} in trial {}, so only the study knows that constraint, and "
                   "winnow's sampler and best trial ignore it. Call it in the objective",

@@ -121,7 +121,7 @@ class Replay:
             notes = {"inputs": variables.differences(calls[-1]["inputs"], digests),
                      "files": changed_files(self.job["files"])}
             trials = SeparateTrials(study, arguments, self.job, self.files, digests)
-            status = trials.run(lambda result: result["warnings"].update(notes))
+            status = trials.run(self._script_files, lambda result: result["warnings"].update(notes))
             trials.close()
             agent.exit_now(status)
         if calls[index]["error"] is not None:

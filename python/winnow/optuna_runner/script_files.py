@@ -15,7 +15,7 @@ import os
 import shutil
 import types
 import weakref
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from winnow.optuna_runner.script import after_import
@@ -24,7 +24,7 @@ _LOCAL_DIRECTORIES = ("/tmp", "/var/tmp", "/dev/shm")
 _os_open = os.open
 
 
-def _replace(module: Any, name: str, function: Any) -> None:
+def wrap_function(module: Any, name: str, function: Any) -> None:
     """`function` also gets the original. Like a built-in function, and unlike a plain one, a
     bound method can be stored in a class."""
     setattr(module, name, types.MethodType(function, getattr(module, name)))
@@ -44,7 +44,7 @@ def _real_path(path: Any) -> str:
     return os.path.join(os.path.realpath(parent), name)
 
 
-def _is_log(file: Any) -> bool:
+def is_log(file: Any) -> bool:
     """Whether several processes can add to it. Binary formats have headers and offsets."""
     return "+" not in file.mode and ("a" in file.mode or "b" not in file.mode)
 
@@ -55,20 +55,26 @@ class OpenFiles:
     def __init__(self) -> None:
         self._files: weakref.WeakSet[Any] = weakref.WeakSet()
         self.directories: set[str] = set()  # Made by the driver.
+        # Gets each file that is opened for appending, and whether that has created it.
+        self.on_append: Callable[[Any, bool], None] | None = None
 
     def install(self) -> None:
-        _replace(builtins, "open", self._open)
-        _replace(io, "open", self._open)
-        _replace(os, "mkdir", self._mkdir)
+        wrap_function(builtins, "open", self._open)
+        wrap_function(io, "open", self._open)
+        wrap_function(os, "mkdir", self._mkdir)
 
     def _mkdir(self, original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
         original(path, *args, **kwargs)
         self.directories.add(_real_path(path))
 
     def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
+        on_append = self.on_append if "a" in mode else None
+        is_new = on_append is not None and not os.path.exists(file)
         opened = original(file, mode, *args, **kwargs)
         if mode.strip("rbt") and not isinstance(file, int):
             self._files.add(opened)
+        if on_append is not None:
+            on_append(opened, is_new)
         return opened
 
     def flush(self) -> list[Any]:
@@ -84,7 +90,7 @@ class OpenFiles:
     def shared_with_trials(self) -> Iterator[None]:
         """The driver must not write over the lines that trials append."""
         flags = {file: fcntl.fcntl(file, fcntl.F_GETFL) for file in self.flush()
-                 if _is_log(file) and file.seekable()}
+                 if is_log(file) and file.seekable()}
         for file, before in flags.items():
             fcntl.fcntl(file, fcntl.F_SETFL, before | os.O_APPEND)
         try:
@@ -125,11 +131,11 @@ class ProtectedFiles(OpenFiles):
     def install(self) -> None:
         super().install()
         for module, name in (os, "remove"), (os, "unlink"), (os, "rmdir"), (shutil, "rmtree"):
-            _replace(module, name, self._delete)
+            wrap_function(module, name, self._delete)
         for name, function in (("rename", self._rename), ("replace", self._rename),
                                ("open", self._open_descriptor),
                                ("symlink", self._link), ("link", self._link)):
-            _replace(os, name, function)
+            wrap_function(os, name, function)
         after_import("torch", self._patch_torch)
 
     def _patch_torch(self, torch: Any) -> None:
@@ -269,14 +275,14 @@ class ProtectedFiles(OpenFiles):
     def open_copies(self) -> dict[Any, str]:
         """The open files that `release` cannot lead to the real ones, with their paths."""
         return {file: self._redirected[file] for file in self.flush()
-                if file in self._redirected and not _is_log(file)}
+                if file in self._redirected and not is_log(file)}
 
     def release(self) -> None:
         """From now on operations are real, and logs that are still open reach the real file."""
         self._is_active = False
         for file in self.flush():
             path = self._redirected.get(file)
-            if path is not None and _is_log(file):
+            if path is not None and is_log(file):
                 descriptor = _os_open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o666)
                 os.dup2(descriptor, file.fileno(), inheritable=False)
                 os.close(descriptor)
@@ -288,31 +294,6 @@ class ProtectedFiles(OpenFiles):
         self.flush()
         return [path for path, descriptor, before in self._unshared
                 if _version(descriptor) != before]
-
-
-@contextlib.contextmanager
-def reusing_directories(journal: str) -> Iterator[None]:
-    """A trial that runs again may make the directories that its earlier attempt left. They are
-    listed in the file `journal` as they are made, because the process may be killed."""
-    left: set[bytes] = set()
-    with contextlib.suppress(OSError), io.FileIO(journal) as file:
-        left.update(file.readall().split(b"\0"))
-
-    def mkdir(original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
-        name = os.fsencode(path)
-        if name in left and os.path.isdir(path):
-            left.remove(name)
-            return
-        original(path, *args, **kwargs)
-        with contextlib.suppress(OSError), io.FileIO(journal, "a") as file:
-            file.write(name + b"\0")
-
-    previous = os.mkdir
-    _replace(os, "mkdir", mkdir)
-    try:
-        yield
-    finally:
-        os.mkdir = previous
 
 
 @functools.cache

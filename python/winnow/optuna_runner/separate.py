@@ -12,10 +12,11 @@ from typing import Any
 
 from winnow import _fork
 from winnow.optuna_runner import agent, objective, seeds, variables
+from winnow.optuna_runner.attempts import Appends, reusing_directories
 from winnow.optuna_runner.codec import Codec, encode_result
 from winnow.optuna_runner.history import History
 from winnow.optuna_runner.script import user_traceback
-from winnow.optuna_runner.script_files import installed_files, reusing_directories
+from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
 from winnow.optuna_runner.storages import SnapshotStorage, TrialStorage
 
@@ -89,17 +90,20 @@ class SeparateTrials:
                     or result["added"] or any(result["study"].values())
                     or (self._arguments["timeout"] is not None and not self._files.has_results()))
 
-    def run(self, check: Callable[[dict[str, Any]], object]) -> int:
+    def run(self, open_files: OpenFiles, check: Callable[[dict[str, Any]], object]) -> int:
         """Returns the exit status. `check` may add to the result."""
         files, tracked, index = self._files, self._script_files, int(os.environ["WINNOW_TRIAL"])
         files.wait_for_callbacks(index)
         if objective.cancel_if_stopped(index, files):
             return 0
         tracked.written, tracked.read_back = set(), set()
-        result, ended = self._call(index)
+        appends = Appends(files.append_journal())
+        with appends.recording(open_files):
+            result, ended = self._call(index)
         if result["stop"]:
             files.mark("stop")
-        result.update(warnings=self._warnings(), read_back=sorted(tracked.read_back)[:FILES_MAX],
+        result.update(warnings={**self._warnings(), "appended": appends.repeated()},
+                      read_back=sorted(tracked.read_back)[:FILES_MAX],
                       modules={path: digest for path, digest in result["modules"].items()
                                if path not in tracked.written})
         check(result)

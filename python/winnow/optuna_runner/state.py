@@ -7,6 +7,8 @@
         RUN/SWEEP/            job, sweep.yaml, history.json, modules.json, results, the study's
                               latest attributes, the snapshot of its call, and marker files
             directories/N     the directories that trial N has made
+            appends-RUN_ID    what an unfinished trial has appended to files
+            removed-lines     what was removed from those files before it ran again
 """
 from __future__ import annotations
 
@@ -195,6 +197,10 @@ class SweepDirectory:
 
     def directory_journal(self, index: int) -> str:
         return self.path(f"directories/{index}")
+
+    def append_journal(self) -> str:
+        """That of the current trial. Its repeats have the same index, but other run ids."""
+        return self.path(f"appends-{os.environ['WINNOW_RUN_ID']}")
 
     def has(self, name: str) -> bool:
         return os.path.exists(self.path(name))

@@ -121,6 +121,44 @@ def files_and_callbacks_are_not_repeated(lab):
     """, interruptions=2)
 
 
+def appended_lines_are_not_repeated(lab):
+    check_exact(lab, """
+        import logging
+        logging.basicConfig(filename="log", format="%(message)s")
+        buffered = open("buffered", "w")
+        def objective(trial):
+            if not os.path.exists("table"): note("table", "header")
+            for step in range(3):
+                note("table", (trial.number, step))
+                logging.warning("%s é", step)
+                print(trial.number, step, file=buffered)
+                trial.set_user_attr("step", step)
+                if trial.number == 0 and step < 2: interrupt(step, 9)
+                if trial.number == 2 and "winnow" in sys.modules and not os.path.exists("../ki"):
+                    os.mkdir("../ki")
+                    raise KeyboardInterrupt
+            return 0
+        storage = optuna.storages.JournalStorage(optuna.storages.JournalFileStorage("s.journal"))
+        optuna.create_study(storage=storage, study_name="s").optimize(objective, n_trials=3)
+    """, interruptions=3)
+    backup, = Path(lab.home).rglob("removed-lines")
+    assert "table <==\n(2, 0)\n" in backup.read_text()
+
+
+def later_lines_are_never_removed(lab):
+    write(lab, """
+        def objective(trial):
+            note("table", "trial")
+            interrupt("once", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=1)
+    """)
+    tune(lab, status=-9)
+    lab.write("work/table", "trial\nmine\n")
+    assert "'table' may have some lines twice" in tune(lab)[2]
+    equal(lab.lines("work/table"), ["trial", "mine", "trial"])
+
+
 def names_with_the_time_are_kept(lab):
     write(lab, """
         import datetime
@@ -291,4 +329,5 @@ else:
     main(variables_come_back, files_and_callbacks_are_not_repeated, names_with_the_time_are_kept,
          edits_stop_it, what_is_lost_stops_it, a_late_error_keeps_the_trials,
          saved_work_may_be_skipped, a_skipped_call_is_explained, an_edit_between_calls_stops_it,
-         later_trials_are_not_seen, killed_subprocesses_give_no_result)
+         later_trials_are_not_seen, killed_subprocesses_give_no_result,
+         appended_lines_are_not_repeated, later_lines_are_never_removed)
