@@ -142,10 +142,10 @@ static void log_state(struct trial *trial, struct str state, struct strbuf *repl
     }
 }
 
-static void log_cancel(struct trial *trial, struct str cause, struct strbuf *reply)
+static void log_cause(char **field, struct str cause, struct strbuf *reply)
 {
-    mem_free(trial->restart);
-    trial->restart = mem_strndup(cause.ptr, cause.len);
+    mem_free(*field);
+    *field = mem_strndup(cause.ptr, cause.len);
     strbuf_adds(reply, "ok");
 }
 
@@ -178,7 +178,9 @@ static void answer_log(struct trial *trial, struct request *r, struct strbuf *re
     } else if (str_eq_c(kind, "state")) {
         log_state(trial, r->field[HELPER_FIELD_NAME], reply);
     } else if (str_eq_c(kind, "cancel")) {
-        log_cancel(trial, r->field[HELPER_FIELD_NAME], reply);
+        log_cause(&trial->restart, r->field[HELPER_FIELD_NAME], reply);
+    } else if (str_eq_c(kind, "failure")) {
+        log_cause(&trial->failure, r->field[HELPER_FIELD_NAME], reply);
     } else {
         reply_error(reply, "cannot log a", kind);
     }

@@ -262,6 +262,7 @@ static_assert(sizeof(struct helper_term) == 24, "no padding");
  * delegated trial, with user and system milliseconds and peak bytes in the last fields.
  * One of kind `cancel` has a cause in NAME. The attempt then ends as cancelled, and so
  * does its trial if the sweep has stopped; otherwise the trial is queued again.
+ * One of kind `failure` fails the attempt with that cause if it then exits with 0.
  *
  * An artifact goes as a descriptor (SCM_RIGHTS): the agent may see other files by the
  * same path, and some that the trial must not read. Its answer comes when the agent has

@@ -32,6 +32,7 @@ from winnow.optuna_runner.study_writer import blank_trial
 
 ATTRIBUTE_TAGS_MAX = 50
 ATTRIBUTE_CHARS_MAX = 1000
+CAUSE_CHARS_MAX = 200
 BOUND_MARGIN = 1e-3  # of the range
 
 
@@ -228,7 +229,6 @@ def _evaluate(running: _Running, arguments: dict[str, Any], codec: Codec,
             told = trial.study.tell(trial, values, state)
         if state is None and told.state == TrialState.FAIL:
             outcome["message"] = caught[0].rstrip(".") if caught else "no value"
-            print(f"error: {outcome['message']}", file=sys.stderr)
     except Exception as error:  # From constraints_func, or from converting the values.
         outcome = _failure(error, (), codec)
         if not trial.storage.get_trial(trial._trial_id).state.is_finished():
@@ -293,9 +293,11 @@ def call(study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, An
 
 def report(result: dict[str, Any], ended: Any, text: str) -> int:
     """Tells the agent. `text` is the encoded result. Returns the trial's exit status."""
-    failed = ended.state == TrialState.FAIL or "error" in result
+    has_raised = "error" in result
     _log_attributes(ended.user_attrs)
-    if not failed:
+    if not has_raised and ended.state == TrialState.FAIL:
+        agent.log("failure", result["message"][:CAUSE_CHARS_MAX] or "no value")
+    elif not has_raised:
         _log_end(ended, result["metrics"], result.get("is_constrained", False))
     agent.send_result(text)
-    return int(failed)
+    return int(has_raised)

@@ -143,9 +143,19 @@ def a_partial_front_is_named(lab):
     assert "the study's 1 earlier result" in " ".join(lab.winnow("best").err.split())
 
 
+def nan_is_the_cause_of_a_failure(lab):
+    for slots in 1, 2:
+        result = run(lab, """
+            optuna.create_study().optimize(lambda t: t.number or float("nan"), n_trials=2)
+        """, slots=slots)
+        assert "exit status" not in result.err and "\nerror:" not in result.err, result
+        trial = lab.json("show", "last/0")
+        equal((trial["state"], trial["cause"]), ("failed", "The value nan is not acceptable"))
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(a_callback_stops_the_study, no_trial_starts_after_the_end,
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
-         pruners_see_earlier_calls, tables_have_optunas_columns)
+         pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure)
