@@ -179,6 +179,7 @@ class OptimizeCall:
         try:
             self._run_sweeps()
         except KeyboardInterrupt as interrupt:  # The script may catch it and continue.
+            self._call.note_interrupt()
             self._add_to_replay(interrupt)
             raise
         finally:
@@ -200,6 +201,7 @@ class OptimizeCall:
     def _run_sweeps(self) -> None:
         sweep = self._resume()
         self._driver.leave_recorded_calls()
+        self._call.repeat_interrupt()
         with self._driver.open_files.shared_with_trials():
             continues = sweep is None or self._run_sweep(sweep)
             while (continues and not self._record["done"] and not self._is_over()
@@ -427,6 +429,8 @@ class OptimizeCall:
             except WinnowError as error:
                 if not files.has("launched"):  # The next run may correct the options.
                     self._record["sweeps"].pop()
+                    if not self._record["sweeps"]:
+                        self._run.record["calls"].remove(self._record)
                     self._run.save()
                 raise Refused(str(error)) from None
             finally:

@@ -62,7 +62,10 @@ class CallRecord:
     def _add(self) -> dict[str, Any]:
         calls = self._run.record["calls"]
         n_trials = self._driver.options.n_trials or self._arguments["n_trials"]
-        self._driver.abandon_sweeps()  # The script has caught their interruption.
+        for name in self._run.unfinished_sweeps:
+            notify(f"the script has continued after the interruption, so sweep {name} ends with "
+                   "the trials that it has. Once the script has finished, its next run starts over")
+        self._driver.abandon_sweeps()
         added = {**self._identity(), "done": False, "sweeps": [],
                  "stamps": {name: str(one.get()) for name, one in self._stamps.items()},
                  "trials_before": len(all_trials(self._study)),
@@ -174,6 +177,16 @@ class CallRecord:
     def save(self, progress: dict[str, Any], is_last: bool) -> None:
         self._driver.open_files.flush()
         self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
+
+    def note_interrupt(self) -> None:
+        self.stored["interrupted"] = True
+
+    def repeat_interrupt(self) -> None:
+        """If the script had caught one and continued, it must take the same path again."""
+        if self.stored.pop("interrupted", False) and self.stored["done"]:
+            notify("the script had continued after the interruption of this optimize, and does so "
+                   "again; to run all of its trials, use --new")
+            raise KeyboardInterrupt
 
     def finish(self) -> None:
         self.stored["done"] = True

@@ -323,6 +323,22 @@ def saved_work_may_be_skipped(lab):
     """, interruptions=2)
 
 
+def a_caught_interrupt_is_repeated(lab):
+    write(lab, """
+        first, second = optuna.create_study(), optuna.create_study()
+        try:
+            first.optimize(lambda trial: interrupt("first") or 0, n_trials=3)
+        except KeyboardInterrupt:
+            print("caught")
+        second.optimize(lambda trial: interrupt("second") or 0, n_trials=3)
+        print(len(first.trials), len(second.trials))
+    """)
+    tune(lab, "--set", "run.unknown=1", status=2)
+    errors = tune(lab, status=130)[2]
+    assert "ends with the trials that it has" in errors and "resuming" not in errors, errors
+    equal(tune(lab)[1], "caught\n1 3\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -330,4 +346,5 @@ else:
          edits_stop_it, what_is_lost_stops_it, a_late_error_keeps_the_trials,
          saved_work_may_be_skipped, a_skipped_call_is_explained, an_edit_between_calls_stops_it,
          later_trials_are_not_seen, killed_subprocesses_give_no_result,
-         appended_lines_are_not_repeated, later_lines_are_never_removed)
+         appended_lines_are_not_repeated, later_lines_are_never_removed,
+         a_caught_interrupt_is_repeated)
