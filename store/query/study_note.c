@@ -34,13 +34,12 @@ static bool is_in_home(struct db *db, const char *trial)
 static char *describe_earlier_best(struct db *db, const json_t *best)
 {
     const char *trial = json_text(best, "trial");
-    AUTO_FREE char *remedy = is_in_home(db, trial)
-                                 ? mem_printf("see `winnow show %s`", trial)
-                                 : mem_strdup("only the study has it");
+    AUTO_FREE char *place = is_in_home(db, trial) ? mem_printf("it is trial %s", trial)
+                                                  : mem_strdup("only the study has it");
     return mem_printf("the study's best value, %g, is from before this call of "
                       "optimize (number %lld in the study): %s",
                       json_num(best, "value"), (long long)json_int(best, "number"),
-                      remedy);
+                      place);
 }
 
 void subject_put_study_note(const struct subject *subject, json_t *object)

@@ -89,7 +89,7 @@ def best_refers_to_the_study(lab):
         for words in "best", "best -k 2", "best -o json", "show last/best", "artifacts last/best":
             note = " ".join(lab.winnow(*words.split()).err.split())
             equal(note.count(f"(number {best} in the study)"), 1, words)
-            assert f"winnow show {first}/1" in note and "imported" not in note, note
+            assert f"it is trial {first}/1" in note and "imported" not in note, note
     equal(int(extend("TPESampler", *OWN_PROCESSES)), lab.json("best")["study_number"])
     assert "study" not in lab.winnow("best").err
     assert "in study" in lab.winnow("trials").out
