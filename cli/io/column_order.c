@@ -4,6 +4,7 @@
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
+#include "client/mlflow/optuna/study_runs.h"
 #include "core/gpu_share.h"
 #include "core/matrix_tags.h"
 #include "core/optuna_tags.h"
@@ -98,6 +99,10 @@ static void move_added_tags_last(char **names, size_t len)
 {
     for (size_t i = 0; i < ARRAY_LEN(added_tags); i++) {
         move_last(names, len, added_tags[i]);
+    }
+    /* Copied studies have always had this column. */
+    if (!text_is_one_of("tags." STUDY_DIGEST_TAG, (const char *const *)names, len)) {
+        move_last(names, len, "tags." TAG_OPTUNA_NUMBER);
     }
 }
 

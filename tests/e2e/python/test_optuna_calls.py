@@ -97,6 +97,8 @@ def best_refers_to_the_study(lab):
         assert "1 (7 in the study)" in lab.winnow("explain", ref).out
     header = lab.winnow("best", "-k", "2", "-o", "csv").out.splitlines()[0]
     assert header.endswith(",distance,study_number"), header
+    header = lab.winnow("runs", "-o", "csv").out.splitlines()[0]
+    assert header.endswith(",tags.optuna.number"), header
     confirm = "confirm", "last", "--repeats", "2", "--http", "none"
     result = lab.winnow(*confirm)
     assert "in study" in result.out and "trial 1 is number 7 in the study" in result.err, result
