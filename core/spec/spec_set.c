@@ -231,6 +231,10 @@ static enum err_code split_key(struct change *change, struct err *err)
                 "'%s' is not a valid key; expected a dotted path such as budget.trials",
                 change->key);
         }
+        bool is_on = false;
+        if (yaml_as_bool(node, &is_on) == ERR_OK && is_on) {
+            node = &none; /* `true` stands for a section with its defaults */
+        }
         change->parents[change->len] = node;
         char *dot = segment_end(change, rest);
         if (dot != NULL) {

@@ -92,6 +92,11 @@ static void unusual_files_are_written_anew(void **state)
     assert_ok(spec_text_set("name: x", "t.yaml", "budget.trials", "4", &out, &err),
               &err);
     assert_string_equal(strbuf_cstr(&out), "name: x\nbudget: {trials: 4}\n");
+    strbuf_reset(&out);
+    assert_ok(
+        spec_text_set("keep_files: true", "t.yaml", "keep_files.best", "9", &out, &err),
+        &err);
+    assert_string_equal(strbuf_cstr(&out), "keep_files: {best: 9}\n");
 }
 
 static void what_cannot_be_set_is_said(void **state)
