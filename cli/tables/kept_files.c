@@ -259,6 +259,39 @@ void kept_files_warn_gone(struct look *look,
                   run);
 }
 
+static bool has_dropped_files(struct look *look, const json_t *trial)
+{
+    const char *run = json_text(trial, "run_id");
+    AUTO_JSON json_t *files = list_artifacts(look, run);
+    AUTO_JSON json_t *shown = NULL;
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        if (is_kept(json_array_get(files, i))) {
+            return false;
+        }
+    }
+    return look_ask(look, "show", "ref", run, &shown, NULL) == ERR_OK
+           && count_written(json_object_get(shown, "tags")) > 0;
+}
+
+/* Any trial of a Pareto front may be the one that the user chooses. */
+static void warn_of_front(struct look *look, const json_t *sweep)
+{
+    AUTO_JSON json_t *front = NULL;
+    IGNORE_ERR(look_ask(look, "best", "sweep", json_text(sweep, "id"), &front, NULL),
+               "then there is none");
+    for (size_t i = 1; i < json_array_size(front) && i <= ARTIFACT_KEEP_MAX; i++) {
+        const json_t *trial = json_array_get(front, i);
+        if (has_dropped_files(look, trial)) {
+            output_say(
+                "some of the %zu trials on the Pareto front, such as trial %lld, "
+                "did not keep their files; reproduce the one that you choose, and "
+                "raise keep_files.best for later sweeps",
+                json_array_size(front), (long long)json_int(trial, "number"));
+            return;
+        }
+    }
+}
+
 void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep)
 {
     AUTO_JSON json_t *best = find_best(look, sweep);
@@ -269,6 +302,7 @@ void kept_files_warn(struct look *look, const struct where *where, const json_t 
         output_say("%s", outdated);
     }
     kept_files_warn_gone(look, where, best, id);
+    warn_of_front(look, sweep);
 }
 
 void kept_files_warn_replaced(const json_t *sweep)

@@ -155,9 +155,21 @@ def nan_is_the_cause_of_a_failure(lab):
         equal((trial["state"], trial["cause"]), ("failed", "The value nan is not acceptable"))
 
 
+def dropped_files_of_the_front_are_named(lab):
+    for best in 2, 4:
+        result = run(lab, """
+            def objective(trial):
+                open("model.pt", "w").write(str(trial.number))
+                return trial.number, -trial.number
+            optuna.create_study(directions=["minimize"] * 2).optimize(objective, n_trials=4)
+        """, "--set", "keep_files=true", "--set", f"keep_files.best={best}")
+        equal("of the 4 trials on the Pareto front" in result.err, best == 2, result)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(a_callback_stops_the_study, no_trial_starts_after_the_end,
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
-         pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure)
+         pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure,
+         dropped_files_of_the_front_are_named)
