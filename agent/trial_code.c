@@ -4,7 +4,9 @@
  * The files are listed once, so those that trials create are no part of a version.
  * Trials that run in place may also rewrite an existing file that looks like a config
  * file. Such a file is a suspect once it has changed. It is an output if it changes
- * again during an attempt that began later, and was edited if it does not. */
+ * again during an attempt that began later, and was edited if it does not.
+ *
+ * `winnow optuna` observes what its script reads, so no other config file counts. */
 #include "agent/trial_code.h"
 
 #include <pthread.h>
@@ -25,6 +27,9 @@
 #define SCAN_PAUSE_FACTOR 50
 /* Below WINNOW_TMP, with lines "VERSION NAME"; written by import_hook.py. */
 #define LIBRARIES_LOG "winnow-libraries.log"
+/* In the directory that ends the command of an Optuna sweep: {path: whether it is an
+ * input}, for the files that the script reads or names. */
+#define INPUT_LIST "inputs.json"
 
 struct code_file {
     struct file_stamp stamp;
@@ -35,6 +40,7 @@ struct code_file {
 
 struct code_watch {
     char *root;
+    char *input_list; /* its path; empty: there is none */
     bool is_package, is_in_place;
     /* For the loop's thread: */
     size_t users;
@@ -43,6 +49,7 @@ struct code_watch {
     pthread_mutex_t lock; /* for the rest */
     code_paths paths;
     struct code_use use;
+    json_t *inputs;          /* NULL: they are unknown */
     struct code_file *files; /* one for each path */
     struct trial_code latest;
     struct mono next_scan;
@@ -65,11 +72,15 @@ static void set_files(struct trial_code *code, json_t *owned_files)
     }
 }
 
+static bool looks_like_config(const char *path)
+{
+    return file_role_of(path, false) == ROLE_CONFIG || file_is_text_input(path);
+}
+
 static bool may_be_output(const struct code_watch *watch, size_t i)
 {
-    const char *path = watch->paths.ptr[i];
     return watch->files[i].is_used && !watch->files[i].is_output
-           && (file_role_of(path, false) == ROLE_CONFIG || file_is_text_input(path));
+           && looks_like_config(watch->paths.ptr[i]);
 }
 
 static void update_latest(struct code_watch *watch)
@@ -112,14 +123,36 @@ static int64_t scan_file(struct code_watch *watch, size_t i)
     return stat_ns;
 }
 
+static void read_input_list(struct code_watch *watch)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
+    json_t *inputs = NULL;
+    if (fsx_read_file(watch->input_list, &text, NULL) != ERR_OK
+        || json_parse(text.ptr, text.len, &inputs, NULL) != ERR_OK) {
+        return;
+    }
+    json_decref(watch->inputs);
+    watch->inputs = inputs;
+    for (size_t i = 0; i < watch->paths.len; i++) {
+        watch->files[i].is_output |=
+            json_is_false(json_object_get(inputs, watch->paths.ptr[i]));
+    }
+}
+
+static bool may_be_used(const struct code_watch *watch, const char *path)
+{
+    return json_object_get(watch->inputs, path) != NULL
+           || ((watch->inputs == NULL || !looks_like_config(path))
+               && code_use_covers(&watch->use, path));
+}
+
 /* Each file that is read may name further ones. */
 static void add_used_files(struct code_watch *watch)
 {
     for (bool found = true; found;) {
         found = false;
         for (size_t i = 0; i < watch->paths.len; i++) {
-            if (!watch->files[i].is_used
-                && code_use_covers(&watch->use, watch->paths.ptr[i])) {
+            if (!watch->files[i].is_used && may_be_used(watch, watch->paths.ptr[i])) {
                 scan_file(watch, i);
                 watch->files[i].is_used = found = true;
             }
@@ -134,6 +167,7 @@ static void scan(struct code_watch *watch)
         watch->paths = code_files_find(watch->root);
         watch->files = mem_alloc_array(watch->paths.len + 1, sizeof *watch->files);
     }
+    read_input_list(watch);
     for (size_t i = 0; i < watch->paths.len; i++) {
         stat_ns += watch->files[i].is_used ? scan_file(watch, i) : 0;
     }
@@ -171,6 +205,7 @@ void trial_code_read(struct trial_code *code)
             scan(watch);
         }
         code_use_add_sweep(&watch->use, code->sweep_text, &watch->paths);
+        watch->use.has_unknown_start &= watch->inputs == NULL;
         add_used_files(watch);
         update_latest(watch);
     }
@@ -225,6 +260,8 @@ static void watch_destroy(struct code_watch *watch)
     json_decref(watch->latest.files);
     json_decref(watch->sent);
     mem_free(watch->files);
+    json_decref(watch->inputs);
+    mem_free(watch->input_list);
     mem_free(watch->root);
     mem_free(watch);
 }
@@ -234,12 +271,22 @@ void code_watches_fini(code_watches *watches)
     vec_destroy_all(watches, watch_destroy);
 }
 
+static char *input_list_of(const struct sweep_spec *spec)
+{
+    if (!spec->of_optuna || spec->command == NULL) {
+        return mem_strdup("");
+    }
+    const char *dir = command_word(spec->command, command_words_len(spec->command) - 1);
+    return fsx_path_join(dir, INPUT_LIST);
+}
+
 /* The cells of a matrix share a watch. An idle one is dropped, so that later sweeps
  * list the files again. */
 static struct code_watch *watch_for(const struct trial *trial)
 {
     code_watches *watches = &trial->agent->code_watches;
     bool is_in_place = trial->project == NULL;
+    AUTO_FREE char *input_list = input_list_of(trial->sweep->spec);
     for (size_t i = watches->len; i-- > 0;) {
         struct code_watch *watch = watches->ptr[i];
         if (watch->users == 0
@@ -247,12 +294,14 @@ static struct code_watch *watch_for(const struct trial *trial)
             watches->ptr[i] = watches->ptr[--watches->len];
             watch_destroy(watch);
         } else if (watch->is_in_place == is_in_place
+                   && strcmp(watch->input_list, input_list) == 0
                    && strcmp(watch->root, trial->prepared->root) == 0) {
             return watch;
         }
     }
     struct code_watch *watch = mem_alloc(sizeof *watch);
     watch->root = mem_strdup(trial->prepared->root);
+    watch->input_list = mem_take(&input_list);
     watch->is_package = strcmp(watch->root, trial->sweep->root) != 0;
     watch->is_in_place = is_in_place;
     watch->sent = json_object();

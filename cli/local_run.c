@@ -10,6 +10,7 @@
 #include "base/sys/clock.h"
 #include "cli/follow.h"
 #include "cli/io/output.h"
+#include "cli/tables/tables.h"
 #include "client/connection/where.h"
 #include "client/plan/preload_advice.h"
 #include "client/project/keep_project.h"
@@ -141,7 +142,11 @@ static void print_warnings(struct local *local, json_t *owned_texts)
                 "; set project.freeze to true to keep edits out of a running sweep");
         }
         progress_clear(&local->progress);
-        output_say("%s%s", json_string_value(text), strbuf_cstr(&options));
+        if (strcmp(kind, WARNING_REPLACED) == 0) {
+            kept_files_say_replaced(json_string_value(text));
+        } else {
+            output_say("%s%s", json_string_value(text), strbuf_cstr(&options));
+        }
     }
 }
 

@@ -52,6 +52,7 @@ static inline bool artifact_is_work_file(const char *path)
 #define TAG_FILES_SHARED    "winnow.files.shared"
 #define TAG_FILES_REPEATED  "winnow.files.repeated"
 #define TAG_FILES_REPLACED  "winnow.files.replaced"
+#define WARNING_REPLACED    "replaced_files"
 #define TAG_FILES_LINKED    "winnow.files.linked"
 /* The same, ending in a command to which a client adds its --home or --connect. */
 #define TAG_FILES_REUSABLE "winnow.files.reusable"

@@ -305,12 +305,19 @@ void kept_files_warn(struct look *look, const struct where *where, const json_t 
     warn_of_front(look, sweep);
 }
 
-void kept_files_warn_replaced(const json_t *sweep)
+void kept_files_say_replaced(const char *warning)
 {
-    const char *warning = json_str(json_object_get(sweep, "tags"), TAG_FILES_REPLACED);
-    if (warning != NULL) {
+    static uint64_t printed_hash;
+    if (warning != NULL && str_hash64(str_from(warning)) != printed_hash) {
+        printed_hash = str_hash64(str_from(warning));
         output_say("%s", warning);
     }
+}
+
+void kept_files_warn_replaced(const json_t *sweep)
+{
+    kept_files_say_replaced(
+        json_str(json_object_get(sweep, "tags"), TAG_FILES_REPLACED));
 }
 
 void kept_files_warn_of_best(struct look *look,

@@ -107,6 +107,8 @@ void kept_files_warn_of_best(struct look *look,
 void kept_files_warn(struct look *look, const struct where *where, const json_t *sweep);
 /* Names the backup, if a trial has replaced a file outside its working copy. */
 void kept_files_warn_replaced(const json_t *sweep);
+/* The same while the sweep runs. A command prints that warning once. */
+void kept_files_say_replaced(const char *warning);
 
 /* ---- list.c: prints a paginated list of any length as a table. */
 

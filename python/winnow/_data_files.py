@@ -108,6 +108,11 @@ class DataFiles:
                               and _may_be_data(os.path.abspath(name), os.path.relpath(name)))
         self._times = {path: modified_time(path) for path in self.digests}
 
+    @property
+    def candidates(self) -> set[str]:
+        """The data files so far. Until a trial has ended, all that the objective names."""
+        return {*self.digests, *self._unseen}
+
     def update(self, opened: Iterable[str]) -> bool:
         """After each trial. Returns whether the digests have changed."""
         before = list(self.digests)

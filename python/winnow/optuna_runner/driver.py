@@ -14,6 +14,7 @@ import time
 from collections.abc import Iterator
 from typing import Any, NoReturn
 
+from winnow._data_files import opened_files
 from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
@@ -70,6 +71,8 @@ class Driver:
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.open_files = OpenFiles()
         self.resumed_files = ResumedFiles(self.run, self.open_files)
+        self.read_files: set[str] = set()  # By the script outside optimize.
+        self._watching = contextlib.ExitStack()
         self.mlflow = RunRecorder()
         self.active: Any = None  # The running call of optimize.
         self._raised: BaseException | None = None  # By the last call of optimize.
@@ -184,6 +187,9 @@ class Driver:
             self.run.record.pop("study_only", None)
             self.run.record.pop("failed", None)
 
+    def _watch_reads(self) -> None:
+        self._opened = self._watching.enter_context(opened_files())
+
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         from winnow.optuna_runner.optimize import OptimizeCall
         if os.getpid() != self._pid or threading.current_thread() is not threading.main_thread():
@@ -191,7 +197,9 @@ class Driver:
             raise WinnowError("Study.optimize in a thread or child process is not supported; "
                               "call it once from the main thread, and winnow runs the trials "
                               "in parallel")
-        self.resumed_files.check_reads()
+        self._watching.close()
+        self.read_files.update(self._opened)
+        self.resumed_files.check_reads(self._opened)
         call = self.active = OptimizeCall(self, study, arguments)
         try:
             with self.mlflow.paused():
@@ -200,6 +208,7 @@ class Driver:
             self.active, self._raised = None, call.error
             self._studies.pass_call(self.next_call)
             self.resumed_files.pass_call(self.next_call)
+            self._watch_reads()
 
     def patch(self, optuna: Any) -> None:
         if int(optuna.__version__.partition(".")[0]) < OPTUNA_MAJOR_MIN:
@@ -300,6 +309,7 @@ class Driver:
             self.resumed_files.protect(self.options.home)
         after_import("mlflow", self.mlflow.patch)
         after_import("optuna", self.patch)
+        self._watch_reads()
         try:
             status = self._run_script()
         except KeyboardInterrupt:

@@ -322,6 +322,7 @@ class OptimizeCall:
         sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
         write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))
         self._write_modules(files)
+        self._call.list_inputs(files)
         write_file(files.path("sweep.yaml"), sweep_file.as_yaml(document))
         self._record["sweeps"].append(name)
         self._save(is_last=False)
@@ -537,6 +538,7 @@ class OptimizeCall:
         self._call.note_reads(result.get("opened", []))
         if self._options.shares_directory:
             self._check_modules(result.get("modules", {}), files, reference)
+        self._call.list_inputs(files)
         self._check_files("shared", result.get("read_back", []), reference)
         self._check_files("overwritten", result.get("written", []), reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):

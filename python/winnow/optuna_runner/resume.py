@@ -4,6 +4,7 @@ brings the script's variables to the state that it left."""
 from __future__ import annotations
 
 import contextlib
+import json
 import os
 from typing import TYPE_CHECKING, Any
 
@@ -12,7 +13,7 @@ from winnow._fingerprint import code_hashes
 from winnow.optuna_runner import sweep_file, timestamps, variables
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
-from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
+from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials, write_file
 
 if TYPE_CHECKING:
     from winnow.optuna_runner.driver import Driver
@@ -33,6 +34,9 @@ class CallRecord:
         self._data = DataFiles(variables.dependencies(arguments["func"]).strings(),
                                self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
+        self._named = self._data.candidates
+        self._inputs: set[str] = set()
+        self._listed: tuple[str, dict[str, bool]] | None = None
 
     def _inspect(self) -> None:
         function = self._arguments["func"]
@@ -173,6 +177,18 @@ class CallRecord:
         if self._data.update(paths):
             self.stored["data"] = self._data.digests
             self._run.save()
+        self._inputs.update(self._data.digests)
+
+    def list_inputs(self, files: SweepDirectory) -> None:
+        """For agent/trial_code.c, which would take a rewritten model for an edited config."""
+        inputs = {*self._run.record["files"], *self._driver.read_files, *self._inputs,
+                  *self._data.candidates}
+        listed = {path: path in inputs for path in inputs | self._named}
+        if self._listed != (files.name, listed):
+            self._listed = files.name, listed
+            write_file(files.path("inputs.json"), json.dumps({
+                os.path.relpath(path, self._driver.options.directory): listed[path]
+                for path in sorted(listed, key=inputs.__contains__)}).encode())
 
     def save(self, progress: dict[str, Any], is_last: bool) -> None:
         self._driver.open_files.flush()

@@ -166,10 +166,31 @@ def dropped_files_of_the_front_are_named(lab):
         equal("of the 4 trials on the Pareto front" in result.err, best == 2, result)
 
 
+def only_inputs_are_part_of_the_code(lab):
+    for name in "0.json", "1.json", "best.json", "early.json", "late.json", "plot.py":
+        lab.write(name, "0")
+    result = run(lab, """
+        here = {!r}
+        json.load(open("early.json"))
+        def objective(trial):
+            json.load(open("late.json"))
+            os.system(f"echo $$ >{{here}}/{{trial.number}}.json")
+            if trial.number == 0: open("best.json", "w").write("1")
+            return trial.suggest_float("x", 0, 1)
+        optuna.create_study().optimize(objective, n_trials=2)
+    """.format(lab.folder), slots=1)
+    assert "changed" not in result.err, result
+    for name in "early.json", "late.json", "plot.py":
+        lab.write(name, "1")
+    errors = lab.winnow("confirm", "last", "--repeats", "2", "--http", "none").err
+    assert "changed between runs ('early.json', 'late.json')" in errors, errors
+    equal(errors.count("replaced or removed your file"), 1, errors)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(a_callback_stops_the_study, no_trial_starts_after_the_end,
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
          pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure,
-         dropped_files_of_the_front_are_named)
+         dropped_files_of_the_front_are_named, only_inputs_are_part_of_the_code)
