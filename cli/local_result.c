@@ -182,11 +182,15 @@ int local_run_result_without(const struct where *where,
         int status = print_result(&out, to_stdout);
         return matrix_report_warn(&matrix, printed, cells) ? status : 1;
     }
-    IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
-               "an older coordinator has none");
-    AUTO_JSON json_t *importance = final_report_importance(look, sweep);
-    result_notes_add(look, sweep, findings);
-    adapt_notes(where, findings, printed);
+    AUTO_JSON json_t *importance = NULL;
+    if (!progress_shares_terminal()) { /* a script would wait for these, and drop them
+                                        */
+        IGNORE_ERR(look_ask(look, "findings", "sweep", sweep_id, &findings, NULL),
+                   "an older coordinator has none");
+        importance = final_report_importance(look, sweep);
+        result_notes_add(look, sweep, findings);
+        adapt_notes(where, findings, printed);
+    }
     struct final_report ending = { .look = look,
                                    .where = where,
                                    .sweep = sweep,

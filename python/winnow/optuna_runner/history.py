@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import urllib.request
 from collections.abc import Iterator
 from typing import Any
 
@@ -15,6 +14,8 @@ TIMEOUT_S = 60
 
 def _results_at_coordinator() -> Iterator[str]:
     """Uses the MLflow API that the agent offers to its trials."""
+    import urllib.request  # It is slow to import, and local trials do not need it.
+
     def request(path: str, body: Any = None) -> Any:
         token = agent.ENVIRONMENT.get("MLFLOW_TRACKING_TOKEN")
         message = urllib.request.Request(

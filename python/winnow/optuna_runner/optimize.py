@@ -142,8 +142,8 @@ class OptimizeCall:
                 not requests_gpus and os.path.exists("/dev/nvidia0")):
             self._driver.warn_once("gpus", "trials get no GPU unless you pass --slots 1, or "
                                    "request one with --set run.resources.gpus=1")
-        # Each trial would compile winnow's own code again.
-        if self._place is Place.REPLAY and sys.dont_write_bytecode:
+        # Otherwise each run and each separate trial would compile winnow's own code again.
+        if sys.dont_write_bytecode and os.access(PACKAGE_DIR, os.W_OK):
             compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
 
     def _remaining(self) -> int | None:
