@@ -10,5 +10,7 @@
  * {count, best?: {number, value, trial?}}. There is no `best` with several objectives.
  * `trial` is SWEEP/NUMBER if winnow ran it, perhaps in another home. */
 #define TAG_OPTUNA_EARLIER "optuna.earlier"
+/* Of a run that was copied from a study: the digest of its trial. */
+#define TAG_OPTUNA_DIGEST "optuna.digest"
 
 #endif

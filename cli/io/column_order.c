@@ -4,7 +4,6 @@
 
 #include "base/json_reader.h"
 #include "cli/io/output.h"
-#include "client/mlflow/optuna/study_runs.h"
 #include "core/gpu_share.h"
 #include "core/matrix_tags.h"
 #include "core/optuna_tags.h"
@@ -101,7 +100,7 @@ static void move_added_tags_last(char **names, size_t len)
         move_last(names, len, added_tags[i]);
     }
     /* Copied studies have always had this column. */
-    if (!text_is_one_of("tags." STUDY_DIGEST_TAG, (const char *const *)names, len)) {
+    if (!text_is_one_of("tags." TAG_OPTUNA_DIGEST, (const char *const *)names, len)) {
         move_last(names, len, "tags." TAG_OPTUNA_NUMBER);
     }
 }

@@ -7,6 +7,7 @@
 #include "client/mlflow/import/tracker.h"
 #include "client/mlflow/optuna/study_runs.h"
 #include "client/points/points.h"
+#include "core/optuna_tags.h"
 #include "store/stmt.h"
 #include "store/track/track.h"
 
@@ -37,7 +38,7 @@ static const json_t *find_conflict(struct tracker *tracker, const json_t *study)
         const json_t *trial = json_array_get(trials, i);
         AUTO_JSON json_t *run = find_run(tracker, trial);
         const json_t *tags = json_object_get(json_object_get(run, "data"), "tags");
-        const char *digest = track_tag_value(tags, STUDY_DIGEST_TAG);
+        const char *digest = track_tag_value(tags, TAG_OPTUNA_DIGEST);
         if (digest != NULL && study_trial_has_ended(trial)
             && strcmp(digest, json_text(trial, "digest")) != 0) {
             return trial;

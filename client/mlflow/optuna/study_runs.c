@@ -260,7 +260,7 @@ static json_t *trial_run(struct study_source *self, const json_t *trial)
         json_copy_member(trial, "number", tags, TAG_OPTUNA_NUMBER);
         json_put_optional(tags, "optuna.state", pruned ? "PRUNED" : NULL);
     }
-    json_copy_member(trial, "digest", tags, STUDY_DIGEST_TAG);
+    json_copy_member(trial, "digest", tags, TAG_OPTUNA_DIGEST);
     json_copy_member(trial, "error", tags, "error");
 
     json_t *data = json_object();

@@ -9,8 +9,6 @@
 /* In front of the objectives of trials that violate a constraint. Logged runs have no
  * constraints, and such a trial must not be ranked. */
 #define STUDY_INFEASIBLE_PREFIX "infeasible."
-/* The tag with a trial's digest. */
-#define STUDY_DIGEST_TAG "optuna.digest"
 
 /* Replaces the names that MLflow does not allow, with a note for each. */
 void study_repair_names(json_t *study);
