@@ -71,6 +71,8 @@ def user_modules(skipped: int = 0) -> dict[str, str | None]:
 
 def all_trials(study: Any) -> list[Any]:
     """Also those that a view of the study hides, as LightGBMTuner's does."""
+    if hasattr(study._storage, "read_trials_from_remote_storage"):  # Optuna 3.1's cache needs that.
+        study._storage.read_trials_from_remote_storage(study._study_id)
     return list(study._storage.get_all_trials(study._study_id, deepcopy=False))
 
 
