@@ -26,6 +26,13 @@ find_folder(const json_t *files, const char *run, char **out, struct err *err)
         found = is_mark ? path : found;
         count += is_mark ? 1 : 0;
     }
+    if (json_array_size(files) == 0) {
+        return err_set(
+            err, ERR_USAGE,
+            "run '%.60s' has no MLmodel file or other artifacts: if it saved a model "
+            "in your directory, give that file instead, as in ./model.json",
+            run);
+    }
     if (count != 1) {
         return err_set(err, ERR_USAGE,
                        "run '%.60s' has no MLmodel file, or several: add the model's "
