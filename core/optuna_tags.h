@@ -12,5 +12,7 @@
 #define TAG_OPTUNA_EARLIER "optuna.earlier"
 /* Of a run that was copied from a study: the digest of its trial. */
 #define TAG_OPTUNA_DIGEST "optuna.digest"
+/* Of a trial whose objective has returned or raised. */
+#define TAG_OPTUNA_RESULT "optuna.result"
 
 #endif

@@ -27,6 +27,7 @@
 #include "base/rng.h"
 #include "base/sort.h"
 #include "core/error_line.h"
+#include "core/optuna_tags.h"
 #include "core/repeat.h"
 #include "core/states.h"
 #include "store/query/subject.h"
@@ -123,6 +124,16 @@ static bool says_all(uint32_t end)
     return end == END_OOM || end == END_TIMEOUT;
 }
 
+/* An Optuna objective that has returned an invalid value has printed no error. */
+static bool has_returned(struct store_reader *reader, struct stmt *row)
+{
+    struct stmt *tag = stmt_of(&reader->db, SQL_TAG_ONE, col_u64(row, COL_RUN));
+    bind_text(tag, TAG_OPTUNA_RESULT);
+    bool has_result = stmt_next(tag);
+    stmt_end(tag);
+    return has_result && col_i64(row, COL_EXIT_STATUS) == 0;
+}
+
 /* Adds the trial or further run of the statement's row, which is row `at` of the
  * columns. */
 static struct cause *add_failed(struct store_reader *reader,
@@ -144,7 +155,7 @@ static struct cause *add_failed(struct store_reader *reader,
     /* The log of a trial that failed by its further runs is that of a good run. */
     bool by_repeats = str_ends(str_from(text), STR_LIT(" runs failed"));
     if (!says_all(end) && !by_repeats && causes->logs_read < LOGS_READ_MAX
-        && col_uuid(row, COL_UUID, run_id.hex)) {
+        && !has_returned(reader, row) && col_uuid(row, COL_UUID, run_id.hex)) {
         log_put_end(reader, &run_id, col_u64(row, COL_RUN), col_u32(row, COL_ATTEMPTS),
                     &tail);
         error_line(strbuf_str(&tail), &words);
