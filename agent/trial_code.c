@@ -27,8 +27,9 @@
 #define SCAN_PAUSE_FACTOR 50
 /* Below WINNOW_TMP, with lines "VERSION NAME"; written by import_hook.py. */
 #define LIBRARIES_LOG "winnow-libraries.log"
-/* In the directory that ends the command of an Optuna sweep: {path: whether it is an
- * input}, for the files that the script reads or names. */
+/* In the directory that ends the command of an Optuna sweep. For each path that the
+ * script reads or names, it has {is_output?, is_loaded?, hash?}. Edits of a loaded file
+ * do not reach trials in place, and all trials run a stored copy of one with a hash. */
 #define INPUT_LIST "inputs.json"
 
 struct code_file {
@@ -111,8 +112,13 @@ static int64_t scan_file(struct code_watch *watch, size_t i)
     struct file_stamp stamp =
         stat(path, &status) == 0 ? file_stamp_of(&status) : (struct file_stamp){ 0 };
     int64_t stat_ns = clock_mono().ns - begun.ns;
-    if (!file->is_output && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
+    const json_t *input = json_object_get(watch->inputs, watch->paths.ptr[i]);
+    bool is_loaded =
+        file->is_used && watch->is_in_place && json_flag(input, "is_loaded");
+    if (!file->is_output && !is_loaded
+        && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
         bool is_read = code_use_add_file(&watch->use, path, &file->hash);
+        is_read |= blob_hash_parse(str_from(json_text(input, "hash")), &file->hash);
         file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
         file->stamp = stamp;
         file->changed = watch->latest.scan;
@@ -135,7 +141,7 @@ static void read_input_list(struct code_watch *watch)
     watch->inputs = inputs;
     for (size_t i = 0; i < watch->paths.len; i++) {
         watch->files[i].is_output |=
-            json_is_false(json_object_get(inputs, watch->paths.ptr[i]));
+            json_flag(json_object_get(inputs, watch->paths.ptr[i]), "is_output");
     }
 }
 

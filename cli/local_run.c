@@ -44,6 +44,17 @@ static bool has_state(const json_t *sweep, const char *state)
     return strcmp(json_text(sweep, "state"), state) == 0;
 }
 
+static bool is_of_optuna(const struct local_run_config *config)
+{
+    return config->request.spec != NULL && config->request.spec->of_optuna;
+}
+
+/* The script knows which versions of its files it has loaded. */
+static bool has_optuna_driver(const struct local_run_config *config)
+{
+    return is_of_optuna(config) && config->driver != NULL && config->driver->fd >= 0;
+}
+
 /* ---- the project ---- */
 
 static void send_kept(struct local *local)
@@ -90,7 +101,7 @@ static bool runs_snapshot(const struct local *local)
 static bool warn_of_changes(struct local *local, bool has_ended, bool has_results)
 {
     if (local->config->once || local->config->workers.packaged_sweep != NULL
-        || local->warned_of_changes) {
+        || local->warned_of_changes || has_optuna_driver(local->config)) {
         return false;
     }
     bool affects_trials = false;
@@ -115,7 +126,7 @@ static void tag_edit_during_run(const struct local *local)
 {
     const struct local_run_config *config = local->config;
     if (local->did_run && !config->once && config->workers.packaged_sweep == NULL
-        && !runs_snapshot(local)) {
+        && !has_optuna_driver(config) && !runs_snapshot(local)) {
         start_tag_change_time(config->home, local->sweep_id);
     }
 }
@@ -136,10 +147,15 @@ static void print_warnings(struct local *local, json_t *owned_texts)
             if (local->warned_of_changes || runs_snapshot(local)) {
                 continue; /* the change was announced when the command began */
             }
+            if (local->config->sweep_id_out != NULL
+                && local->config->request.sweep != NULL) {
+                continue; /* `confirm` prints it with its result */
+            }
             local->warned_of_changes = true;
-            strbuf_adds(
-                &options,
-                "; set project.freeze to true to keep edits out of a running sweep");
+            strbuf_adds(&options, is_of_optuna(local->config)
+                                      ? ""
+                                      : "; set project.freeze to true to keep edits "
+                                        "out of a running sweep");
         }
         progress_clear(&local->progress);
         if (strcmp(kind, WARNING_REPLACED) == 0) {
@@ -164,8 +180,7 @@ static void show(struct local *local)
     report_to_driver(local);
     progress_from_status(start_own_sweep(&local->command.workers), &view);
     /* Optuna prints the best of the whole study, under the study's own numbers. */
-    const struct sweep_spec *spec = local->config->request.spec;
-    view.has_best = view.has_best && (spec == NULL || !spec->of_optuna);
+    view.has_best = view.has_best && !is_of_optuna(local->config);
     view.describe = local->config->describe_progress;
     view.left_ms = follow_left_ms;
     view.where = &(struct where){ .home = local->config->home };
@@ -214,6 +229,7 @@ say_begin(const struct local_run_config *config, const json_t *sweep, const char
     const char *name = json_text(sweep, "name");
     const char *id = json_text(sweep, "id");
     long long done = json_int(sweep, "finished") + json_int(sweep, "pruned");
+    done += is_of_optuna(config) ? json_int(sweep, "failed") : 0;
     long long total = json_int(sweep, "total");
     if (json_int(sweep, "cells") > 0) {
         output_say("matrix %s (%.8s), %lld of %lld cells done, home %s", name, id,
@@ -268,7 +284,7 @@ static bool announce(struct local *local, const json_t *sweep, const char *http)
         live_warnings_skip(&local->warnings, "identical");
     }
     /* An Optuna script imports only its own study. */
-    if (config->request.spec == NULL || !config->request.spec->of_optuna) {
+    if (!is_of_optuna(config)) {
         spec_file_report_imports(config->request.file, status, output_say);
     }
     if (!has_state(sweep, "running") && !has_state(sweep, "paused")) {

@@ -393,6 +393,15 @@ print_files(const struct reproduction *repro, const json_t *files, struct strbuf
         strbuf_adds(out, "\n"
                          "The original project files were not stored, so the current "
                          "files were used.\n");
+        AUTO_FREE char *changed =
+            repro->where.connect != NULL
+                ? NULL
+                : project_changed_scripts(repro->where.home,
+                                          json_text(repro->sweep, "id"),
+                                          PROJECT_LAST_REVISION);
+        if (changed != NULL) {
+            strbuf_addf(out, "Changed since the original run: %s\n", changed);
+        }
     } else if (len > 0) {
         strbuf_addf(
             out,

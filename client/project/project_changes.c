@@ -248,8 +248,25 @@ compare_words(struct stored *stored, const struct version *version, const char *
     }
 }
 
-/* `winnow optuna` notes the hashes of its script's modules in the directory that ends
- * its command. Trials run a stored copy of the script itself. */
+static bool config_differs(const char *path, const char *loaded)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_FILE_BYTES_MAX);
+    struct blob_hash then;
+    struct blob_hash now;
+    if (loaded == NULL || file_role_of(path, false) != ROLE_CONFIG
+        || fsx_read_file(path, &text, NULL) != ERR_OK) {
+        return false;
+    }
+    code_hash(path, &text, &now);
+    strbuf_reset(&text);
+    strbuf_adds(&text, loaded);
+    code_hash(path, &text, &then);
+    return !blob_hash_eq(&then, &now);
+}
+
+/* `winnow optuna` notes the hashes of its script's modules, and the {text} of small
+ * files that it has read, in the directory that ends its command. Trials run a stored
+ * copy of the script itself. */
 static void
 compare_modules(struct stored *stored, const struct version *version, const char *dir)
 {
@@ -268,9 +285,10 @@ compare_modules(struct stored *stored, const struct version *version, const char
         struct blob_hash then;
         struct blob_hash now;
         uint64_t size = 0;
-        if (blob_hash_parse(str_from(json_string_value(known)), &then)
-            && blob_of_file(path, &now, &size, NULL) == ERR_OK
-            && !blob_hash_eq(&then, &now)) {
+        if (config_differs(path, json_str(known, "text"))
+            || (blob_hash_parse(str_from(text_or(json_string_value(known), "")), &then)
+                && blob_of_file(path, &now, &size, NULL) == ERR_OK
+                && !blob_hash_eq(&then, &now))) {
             add_change(stored, version, name);
         }
     }

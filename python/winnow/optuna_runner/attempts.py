@@ -57,13 +57,19 @@ class _Addition:
     is_new_file: bool
     length: int = 0
     checksum: int = 0
+    is_rewritten: bool = False  # It read the file and then overwrote it, which cannot be undone.
+
+    def has_written(self) -> bool:
+        """Subprocesses and binary files are not counted in `length`."""
+        return self.is_rewritten or self.length > 0 or (
+            os.path.isfile(self.path) and os.path.getsize(self.path) > self.start)
 
     def remove(self, backup: str) -> bool:
         """Only if it is still the end of the file, so nobody else's lines are lost."""
         with contextlib.suppress(OSError), open(self.path, "r+b") as file:
             file.seek(self.start)
             data = file.read(self.length + 1)
-            if (len(data), zlib.crc32(data)) != (self.length, self.checksum):
+            if self.is_rewritten or (len(data), zlib.crc32(data)) != (self.length, self.checksum):
                 return False
             if data:
                 with open(backup, "ab") as copy:
@@ -83,7 +89,9 @@ class Appends:
         self._ignored = ignored and os.path.realpath(ignored)
         self._earlier: dict[str, _Addition] = {}
         self._current: dict[str, _Addition] = {}
-        self._is_recording = False
+        self._first_modes: dict[str, str] = {}
+        self._is_running = False
+        self.repeated: list[str] = []
         for entry in _read_journal(journal):
             with contextlib.suppress(ValueError):  # A full disk may have cut it short.
                 addition = _Addition(**json.loads(entry))
@@ -97,12 +105,8 @@ class Appends:
         return [os.path.relpath(addition.path) for addition in removed if addition.length]
 
     def _is_repeated(self, addition: _Addition) -> bool:
-        return addition.start > self._earlier.get(addition.path, addition).start
-
-    def repeated(self) -> list[str]:
-        """The files in which this attempt's additions follow those of an earlier one."""
-        return [os.path.relpath(addition.path) for addition in self._current.values()
-                if self._is_repeated(addition)]
+        earlier = self._earlier.get(addition.path)
+        return earlier is not None and (earlier.is_rewritten or addition.start > earlier.start)
 
     def _save(self, addition: _Addition) -> None:
         if not self._is_repeated(addition):  # A third attempt must know of the first.
@@ -111,14 +115,15 @@ class Appends:
     def _addition_to(self, file: Any, is_new_file: bool = False) -> _Addition | None:
         with contextlib.suppress(OSError):
             path = os.readlink(f"/proc/self/fd/{file.fileno()}")
-            if path not in self._current and path != self._ignored and os.path.isfile(path):
+            if (self._is_running and path not in self._current and path != self._ignored
+                    and os.path.isfile(path)):
                 self._current[path] = _Addition(path, os.path.getsize(path), is_new_file)
                 self._save(self._current[path])
             return self._current.get(path)
         return None
 
     def _write(self, raw: io.FileIO, data: Any) -> int:
-        addition = self._addition_to(raw) if self._is_recording else None
+        addition = self._addition_to(raw)
         count = io.FileIO.write(raw, data)
         if addition is not None:
             addition.length += count
@@ -126,26 +131,36 @@ class Appends:
             self._save(addition)
         return count
 
-    def _observe_writes(self, file: Any) -> None:
+    def _observe(self, file: Any, is_new_file: bool = False) -> None:
         """Binary files are never cut, because their formats may have offsets elsewhere."""
-        if isinstance(file, io.TextIOWrapper):
+        if self._addition_to(file, is_new_file) and isinstance(file, io.TextIOWrapper):
             raw = getattr(file.buffer, "raw")
             raw.write = functools.partial(self._write, raw)
 
-    def _on_append(self, file: Any, is_new_file: bool) -> None:
-        self._addition_to(file, is_new_file)
-        self._observe_writes(file)
+    def _on_open(self, file: Any, is_new_file: bool) -> None:
+        if "a" in file.mode:
+            self._observe(file, is_new_file)
+        elif self._is_running and isinstance(file, io.TextIOWrapper):
+            first_mode = self._first_modes.setdefault(os.path.abspath(file.name), file.mode)
+            if "r" in first_mode and file.writable() and (addition := self._addition_to(file)):
+                addition.is_rewritten = True
+                self._save(addition)
 
     @contextlib.contextmanager
     def recording(self, files: OpenFiles) -> Iterator[None]:
-        """An exception leaves the journal for the next attempt."""
+        """Afterwards, `repeated` has the files in which this attempt's additions follow those of an
+        earlier one. An exception leaves the journal for the next attempt, and what the script's
+        handlers then add to the same files is recorded too."""
+        files.observers["appends"], self._is_running = self._on_open, True
         for file in filter(is_log, files.flush()):
-            self._observe_writes(file)
-        files.on_append, self._is_recording = self._on_append, True
+            self._observe(file)
         try:
             yield
         finally:
             files.flush()
-            files.on_append, self._is_recording = None, False
+            self._is_running = False
+        ended, self._current = self._current, {}
+        self.repeated = [os.path.relpath(addition.path) for addition in ended.values()
+                         if self._is_repeated(addition) and addition.has_written()]
         with contextlib.suppress(OSError):
             os.unlink(self._journal)

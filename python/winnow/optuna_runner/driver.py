@@ -11,15 +11,15 @@ import shutil
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NoReturn
 
-from winnow._data_files import opened_files
 from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
 from winnow.optuna_runner import agent, seeds
 from winnow.optuna_runner.codec import Codec
+from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
 from winnow.optuna_runner.resumed_files import ResumedFiles
 from winnow.optuna_runner.resumed_studies import ResumedStudies
@@ -71,8 +71,9 @@ class Driver:
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.open_files = OpenFiles()
         self.resumed_files = ResumedFiles(self.run, self.open_files)
-        self.read_files: set[str] = set()  # By the script outside optimize.
-        self._watching = contextlib.ExitStack()
+        self.loaded = LoadedFiles(options.directory, argv[0], source)
+        self.inputs: dict[str, SweepInputs] = {}  # By the sweep's name.
+        self.on_abandon: Callable[[], None] = lambda: None  # Of the last interrupted call.
         self.mlflow = RunRecorder()
         self.active: Any = None  # The running call of optimize.
         self._raised: BaseException | None = None  # By the last call of optimize.
@@ -109,6 +110,7 @@ class Driver:
         for name in self.run.unfinished_sweeps:
             with contextlib.suppress(WinnowError):  # It may have ended, or never started.
                 query_home(self.options.home, "stop", name)
+            self.on_abandon()
         for call in self.run.record.get("calls", []):
             call["done"] = True
 
@@ -187,9 +189,6 @@ class Driver:
             self.run.record.pop("study_only", None)
             self.run.record.pop("failed", None)
 
-    def _watch_reads(self) -> None:
-        self._opened = self._watching.enter_context(opened_files())
-
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         from winnow.optuna_runner.optimize import OptimizeCall
         if os.getpid() != self._pid or threading.current_thread() is not threading.main_thread():
@@ -197,18 +196,17 @@ class Driver:
             raise WinnowError("Study.optimize in a thread or child process is not supported; "
                               "call it once from the main thread, and winnow runs the trials "
                               "in parallel")
-        self._watching.close()
-        self.read_files.update(self._opened)
-        self.resumed_files.check_reads(self._opened)
+        self.resumed_files.check_reads()
         call = self.active = OptimizeCall(self, study, arguments)
+        self.loaded.is_in_call = True
         try:
             with self.mlflow.paused():
                 call.run()
         finally:
             self.active, self._raised = None, call.error
+            self.loaded.is_in_call = False
             self._studies.pass_call(self.next_call)
             self.resumed_files.pass_call(self.next_call)
-            self._watch_reads()
 
     def patch(self, optuna: Any) -> None:
         if int(optuna.__version__.partition(".")[0]) < OPTUNA_MAJOR_MIN:
@@ -273,6 +271,8 @@ class Driver:
         return 0
 
     def _end_run(self, status: Any) -> Any:
+        for inputs in self.inputs.values():  # The script may have written some of them since.
+            inputs.save()
         if self.resumed_files.is_active and not status:
             if not self.run.unfinished_sweeps:
                 self.start_over()
@@ -305,11 +305,11 @@ class Driver:
         """Runs the script and returns its exit status."""
         seeds.seed_libraries(self.run.record["seed"])
         self.open_files.install()
+        self.loaded.install(self.open_files)
         if self.run.record["calls"] and self.is_exact:
             self.resumed_files.protect(self.options.home)
         after_import("mlflow", self.mlflow.patch)
         after_import("optuna", self.patch)
-        self._watch_reads()
         try:
             status = self._run_script()
         except KeyboardInterrupt:

@@ -106,6 +106,9 @@ def _watching_interrupts(sweep: SweepDriver,
     try:
         yield check
     finally:
+        if is_affected:
+            notify("the trial has used subprocesses, which Ctrl-C may have killed, so it stops now "
+                   "and runs again when you resume")
         if signal.getsignal(signal.SIGINT) is handle:
             signal.signal(signal.SIGINT, previous)
 
@@ -130,6 +133,7 @@ class LocalTrials:
         def add_written(result: dict[str, Any]) -> None:
             tracked = installed_files()
             native = {path for path, _ in _modified_times(names) - before} - tracked.appended
+            native -= set(map(os.path.abspath, result["opened"]))  # The user may have edited them.
             result["written"] = sorted(filter(os.path.isfile, tracked.written | native))[:FILES_MAX]
 
         self._restore_generators()
@@ -167,7 +171,8 @@ class LocalTrials:
         backend = getattr(self._study._storage, "_backend", None)
         appends = Appends(self._files.append_journal(), getattr(backend, "_file_path", None))
         backup = self._files.path("removed-lines")
-        if (paths := appends.remove_earlier(backup)) and not self._driver.options.quiet:
+        if paths := appends.remove_earlier(backup):
+            self._driver.open_files.seek_logs_to_end()
             notify(f"trial {self._files.name}/{index} runs again, so the lines that it had added "
                    f"to {quoted(paths)} were moved to '{os.path.relpath(backup)}'")
         return appends
@@ -184,7 +189,7 @@ class LocalTrials:
             with appends.recording(self._driver.open_files):
                 result, ended = objective.call(study, trial_id, self._arguments, job, self._codec,
                                                check)
-        return {**result, "warnings": {"appended": appends.repeated()}}, ended
+        return {**result, "warnings": {"appended": appends.repeated}}, ended
 
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any],
               sweep: SweepDriver) -> int:

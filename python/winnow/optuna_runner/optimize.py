@@ -24,6 +24,7 @@ from optuna.trial import TrialState
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
+from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import LocalTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
@@ -61,7 +62,7 @@ _WARNINGS = {
     "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
               "same time may get each other's results. Put trial.number in the name, or use "
               "--slots 1",
-    "appended": "{} may have some lines twice, because trial {} was interrupted and ran again",
+    "appended": "{} may have some entries twice, because trial {} was interrupted and ran again",
     "files": "{} changed while the study was running, and trial {} uses the new version",
     "constraint": "a library calls {} in trial {}, so only the study knows that constraint, and "
                   "winnow's sampler and best trial ignore it. Call it in the objective",
@@ -103,6 +104,7 @@ class OptimizeCall:
         self._started = time.monotonic()
         self._progress: Any = None
         self._process: SweepDriver | None = None
+        self._writer: StudyWriter | None = None  # of the latest sweep
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
         self._checking_s = 0.0
@@ -179,7 +181,7 @@ class OptimizeCall:
         try:
             self._run_sweeps()
         except KeyboardInterrupt as interrupt:  # The script may catch it and continue.
-            self._call.note_interrupt()
+            self._note_interrupt()
             self._add_to_replay(interrupt)
             raise
         finally:
@@ -191,6 +193,17 @@ class OptimizeCall:
         self._add_to_replay(self.error)
         if self.error is not None:
             raise self.error
+
+    def _note_interrupt(self) -> None:
+        """Optuna fails the running trials. In a storage, that must wait until the script has gone
+        on without them, because a finished trial cannot run again."""
+        if self._writer is None:
+            return
+        self._call.note_interrupt({**self._state(), "aborted": {
+            index: self._codec.pack_trial(one) for index, one in self._writer.running().items()}})
+        self._driver.on_abandon = self._writer.fail_running
+        if self._is_in_memory:
+            self._writer.fail_running()
 
     def _add_to_replay(self, error: BaseException | None) -> None:
         self._driver.replayed.append({
@@ -209,12 +222,15 @@ class OptimizeCall:
                 self._choose_place()
                 continues = self._run_sweep(self._open_sweep(self._create_sweep()))
 
-    def _save(self, is_last: bool) -> None:
+    def _state(self) -> dict[str, Any]:
         error = self.error and (self._codec.pack(self.error), str(self.error.__cause__ or ""))
-        self._call.save({
+        return {
             "count": self._count, "stop": self._study._stop_flag, "error": error,
             "deferred": list(map(self._codec.pack_trial, self._deferred)),
-            "generators": seeds.get_state() if self._keeps_generators else None}, is_last)
+            "generators": seeds.get_state() if self._keeps_generators else None}
+
+    def _save(self, is_last: bool) -> None:
+        self._call.save(self._state(), is_last)
 
     # ---- resuming ----
 
@@ -246,6 +262,9 @@ class OptimizeCall:
                 sweep.writer.fail_running()
                 self._add_earlier_trials(self._open_sweep(name))
             self._load_results(sweep := self._open_sweep(name))
+        for index, packed in progress.get("aborted", {}).items():
+            if sweep is not None and not sweep.writer.has(index):
+                sweep.writer.write(index, self._codec.unpack_trial(packed))
         self._deferred = list(map(self._codec.unpack_trial, progress.get("deferred", [])))
         self._study._stop_flag |= progress.get("stop", False)
         if progress.get("error") and self.error is None:
@@ -298,12 +317,6 @@ class OptimizeCall:
             "directories": set(filter(os.path.isdir, list(driver.open_files.directories))),
         }
 
-    def _write_modules(self, files: SweepDirectory) -> None:
-        """For client/project/project_changes.c."""
-        modules = {os.path.relpath(path, self._options.directory): digest
-                   for path, digest in self._run.modules.items()}
-        write_file(files.path("modules.json"), json.dumps(modules).encode())
-
     def _create_sweep(self) -> str:
         name = self._run.next_sweep_name()
         files = SweepDirectory(os.path.join(self._run.directory, name))
@@ -321,8 +334,7 @@ class OptimizeCall:
         os.makedirs(files.path("directories"), exist_ok=True)
         sweep_file.add_warm_start(document, self._study, self._options, files.path("history.json"))
         write_file(files.path("job"), pickle.dumps(job, codec.PROTOCOL))
-        self._write_modules(files)
-        self._call.list_inputs(files)
+        files.mark("results")  # The first trials may ask for them.
         write_file(files.path("sweep.yaml"), sweep_file.as_yaml(document))
         self._record["sweeps"].append(name)
         self._save(is_last=False)
@@ -335,11 +347,20 @@ class OptimizeCall:
         files = SweepDirectory(os.path.join(self._run.directory, name))
         job = read_pickle(files.path("job"))
         waiting = [number for number, _ in job["waiting"]]
-        return _Sweep(files, job, StudyWriter(self._study, name, waiting, files.start_times))
+        self._writer = StudyWriter(self._study, name, waiting, files.start_times)
+        return _Sweep(files, job, self._writer)
+
+    def _list_inputs(self, sweep: _Sweep) -> None:
+        inputs = self._driver.inputs[sweep.files.name] = SweepInputs(
+            self._driver.loaded, self._run, sweep.files, self._call.data_files,
+            loads_once=bool(sweep.job.get("delegates")))
+        inputs.save()
 
     def _run_sweep(self, sweep: _Sweep) -> bool:
         """Returns whether trials were added to the study meanwhile."""
         files = sweep.files
+        if sweep.unhandled or not files.has("ended"):
+            self._list_inputs(sweep)
         for entry in sweep.unhandled:
             self._accept(entry, sweep)
         if not files.has("ended") and not self._was_stopped(files):
@@ -537,8 +558,8 @@ class OptimizeCall:
         self._log(trial, result, reference)
         self._call.note_reads(result.get("opened", []))
         if self._options.shares_directory:
-            self._check_modules(result.get("modules", {}), files, reference)
-        self._call.list_inputs(files)
+            self._check_modules(result.get("modules", {}), reference)
+        self._driver.inputs[files.name].add_trial(self._call.data_files, result.get("written", []))
         self._check_files("shared", result.get("read_back", []), reference)
         self._check_files("overwritten", result.get("written", []), reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):
@@ -553,14 +574,12 @@ class OptimizeCall:
         self._save(is_last=self._process is not None and self._process.interrupted)
         self._progress.update(time.monotonic() - self._started, self._study)
 
-    def _check_modules(self, hashes: dict[str, str | None], files: SweepDirectory,
-                       reference: str) -> None:
+    def _check_modules(self, hashes: dict[str, str | None], reference: str) -> None:
         """Only the objective imports these."""
         known = self._run.record["files"]
         if hashes.keys() - known:
             self._run.note_modules(hashes)
             self._run.save()
-            self._write_modules(files)
         self._warn("files", [path for path in hashes if hashes[path] != known[path]], reference)
 
     def _check_files(self, kind: str, paths: list[str], reference: str) -> None:
@@ -595,7 +614,8 @@ class OptimizeCall:
 
     def _warn(self, kind: str, names: list[str], reference: str) -> None:
         if names:
-            self._driver.warn_once(f"{kind} {self._signature['site']}", _WARNINGS[kind].format(
+            subject = names if kind == "appended" else self._signature["site"]
+            self._driver.warn_once(f"{kind} {subject}", _WARNINGS[kind].format(
                 quoted(names), reference, for_driver=self._options.for_driver))
 
     def _call_back(self, trial: Any) -> None:

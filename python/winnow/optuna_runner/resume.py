@@ -4,7 +4,6 @@ brings the script's variables to the state that it left."""
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 from typing import TYPE_CHECKING, Any
 
@@ -13,10 +12,13 @@ from winnow._fingerprint import code_hashes
 from winnow.optuna_runner import sweep_file, timestamps, variables
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
-from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials, write_file
+from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
 
 if TYPE_CHECKING:
     from winnow.optuna_runner.driver import Driver
+
+# Ends the name of a snapshot from within a trial, which counts if that trial never runs again.
+_ABORTED = ".aborted"
 
 
 class CallRecord:
@@ -34,9 +36,6 @@ class CallRecord:
         self._data = DataFiles(variables.dependencies(arguments["func"]).strings(),
                                self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
-        self._named = self._data.candidates
-        self._inputs: set[str] = set()
-        self._listed: tuple[str, dict[str, bool]] | None = None
 
     def _inspect(self) -> None:
         function = self._arguments["func"]
@@ -49,6 +48,10 @@ class CallRecord:
     @property
     def words(self) -> set[str]:
         return self._used.words
+
+    @property
+    def data_files(self) -> set[str]:
+        return self._data.candidates
 
     def _identity(self) -> dict[str, Any]:
         """With what a sweep takes from the study, and keeps when it is resumed."""
@@ -146,7 +149,9 @@ class CallRecord:
         earlier: dict[str, Any] = calls[index]
         if driver.is_exact:
             self._keep_earlier_names(earlier.get("stamps", {}))
-        progress = read_snapshot(self._snapshot_path(earlier))
+        path = self._snapshot_path(earlier)
+        progress = read_snapshot(path + _ABORTED if earlier["done"] and earlier.get("aborted")
+                                 else path)
         changes = " and ".join(self._changes(earlier, progress["variables"]))
         # In another round of a loop, the script has skipped the work that it had saved.
         is_expected = self._run.record.get("failed") or any(
@@ -177,25 +182,16 @@ class CallRecord:
         if self._data.update(paths):
             self.stored["data"] = self._data.digests
             self._run.save()
-        self._inputs.update(self._data.digests)
-
-    def list_inputs(self, files: SweepDirectory) -> None:
-        """For agent/trial_code.c, which would take a rewritten model for an edited config."""
-        inputs = {*self._run.record["files"], *self._driver.read_files, *self._inputs,
-                  *self._data.candidates}
-        listed = {path: path in inputs for path in inputs | self._named}
-        if self._listed != (files.name, listed):
-            self._listed = files.name, listed
-            write_file(files.path("inputs.json"), json.dumps({
-                os.path.relpath(path, self._driver.options.directory): listed[path]
-                for path in sorted(listed, key=inputs.__contains__)}).encode())
 
     def save(self, progress: dict[str, Any], is_last: bool) -> None:
         self._driver.open_files.flush()
         self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
 
-    def note_interrupt(self) -> None:
+    def note_interrupt(self, progress: dict[str, Any]) -> None:
         self.stored["interrupted"] = True
+        if progress["aborted"]:
+            self._snapshot.save(self._snapshot_path(self.stored) + _ABORTED, progress, is_last=True)
+            self.stored["aborted"] = True
 
     def repeat_interrupt(self) -> None:
         """If the script had caught one and continued, it must take the same path again."""
@@ -203,6 +199,7 @@ class CallRecord:
             notify("the script had continued after the interruption of this optimize, and does so "
                    "again; to run all of its trials, use --new")
             raise KeyboardInterrupt
+        self.stored.pop("aborted", None)
 
     def finish(self) -> None:
         self.stored["done"] = True

@@ -3,6 +3,7 @@
 run. That has made them already, and its trials have added to those files since."""
 from __future__ import annotations
 
+import contextlib
 import filecmp
 import functools
 import math
@@ -10,7 +11,7 @@ import os
 import shutil
 from typing import Any
 
-from winnow._data_files import modified_time
+from winnow._data_files import modified_time, opened_files
 from winnow.optuna_runner.script import CannotResume
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import Run, read_pickle
@@ -20,6 +21,8 @@ class ResumedFiles:
     def __init__(self, run: Run, script: OpenFiles) -> None:
         self._run = run
         self._script = script
+        self._watching = contextlib.ExitStack()
+        self._opened: list[str] = []
         self._later_calls: list[dict[str, Any]] = []
         self._journals: set[str] = set()
         self.is_active = False
@@ -68,10 +71,12 @@ class ResumedFiles:
                             if self._is_untouched(path)}
             files.directories |= self._script.directories  # Their names may have the same second.
             self._later_calls = self._run.record["calls"][next_call:]
+            self._opened = self._watching.enter_context(opened_files())
 
-    def check_reads(self, opened: list[str]) -> None:
+    def check_reads(self) -> None:
         """Since that call, it must not have seen what later trials wrote."""
-        for path in opened if self.is_active else ():
+        self._watching.close()
+        for path in self._opened if self.is_active else ():
             modified = modified_time(path) or 0
             if os.path.realpath(path) not in {*installed_files().copies, *self._journals} and any(
                     call.get("start", math.inf) <= modified < call.get("end", math.inf)

@@ -55,8 +55,8 @@ class OpenFiles:
     def __init__(self) -> None:
         self._files: weakref.WeakSet[Any] = weakref.WeakSet()
         self.directories: set[str] = set()  # Made by the driver.
-        # Gets each file that is opened for appending, and whether that has created it.
-        self.on_append: Callable[[Any, bool], None] | None = None
+        # They get each file that is opened by name, and whether appending has created it.
+        self.observers: dict[str, Callable[[Any, bool], None]] = {}
 
     def install(self) -> None:
         wrap_function(builtins, "open", self._open)
@@ -68,13 +68,15 @@ class OpenFiles:
         self.directories.add(_real_path(path))
 
     def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
-        on_append = self.on_append if "a" in mode else None
-        is_new = on_append is not None and not os.path.exists(file)
+        is_new = "a" in mode and not os.path.exists(file)
         opened = original(file, mode, *args, **kwargs)
-        if mode.strip("rbt") and not isinstance(file, int):
+        if not isinstance(file, (str, bytes, os.PathLike)):
+            return opened
+        if mode.strip("rbt"):
             self._files.add(opened)
-        if on_append is not None:
-            on_append(opened, is_new)
+        for observe in list(self.observers.values()):
+            with contextlib.suppress(OSError):  # The working directory may be gone.
+                observe(opened, is_new)
         return opened
 
     def flush(self) -> list[Any]:
@@ -85,6 +87,12 @@ class OpenFiles:
                 file.flush()
                 flushed.append(file)
         return flushed
+
+    def seek_logs_to_end(self) -> None:
+        """After their sizes have changed. The position decides on a byte order mark."""
+        for file in filter(is_log, self.flush()):
+            with contextlib.suppress(OSError):  # It may be a pipe.
+                file.seek(0, os.SEEK_END)
 
     @contextlib.contextmanager
     def shared_with_trials(self) -> Iterator[None]:
@@ -288,6 +296,7 @@ class ProtectedFiles(OpenFiles):
                 os.close(descriptor)
             elif path is not None:
                 self._unshared.append((path, os.dup(file.fileno()), _version(file.fileno())))
+        self.seek_logs_to_end()
 
     def lost_writes(self) -> list[str]:
         """The files of which the objective changed only the private copy."""

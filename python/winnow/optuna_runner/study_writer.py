@@ -51,7 +51,10 @@ class StudyWriter:
             if number < len(trials) and trials[number].state == TrialState.WAITING:
                 self._ids[index] = trials[number]._trial_id
         for trial in filter(self.owns, trials):
-            self._ids[int(trial.system_attrs[ORIGIN].removeprefix(self._prefix))] = trial._trial_id
+            self._ids[self._index_of(trial)] = trial._trial_id
+
+    def _index_of(self, trial: Any) -> int:
+        return int(trial.system_attrs[ORIGIN].removeprefix(self._prefix))
 
     def owns(self, trial: Any) -> bool:
         return bool(trial.system_attrs.get(ORIGIN, "").startswith(self._prefix))
@@ -99,10 +102,14 @@ class StudyWriter:
             self._create(index, trial)
         return self._ids[index]
 
+    def running(self) -> dict[int, Any]:
+        """By their indexes."""
+        trials = self._study.get_trials(deepcopy=False, states=(TrialState.RUNNING,))
+        return {self._index_of(trial): trial for trial in filter(self.owns, trials)}
+
     def fail_running(self) -> None:
         """For trials that were cancelled when the sweep ended."""
-        for trial in self._study.get_trials(deepcopy=False, states=(TrialState.RUNNING,)):
-            if self.owns(trial):
-                self._storage.set_trial_system_attr(trial._trial_id, "fail_reason",
-                                                    "cancelled when the sweep stopped")
-                self._storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)
+        for trial in self.running().values():
+            self._storage.set_trial_system_attr(trial._trial_id, "fail_reason",
+                                                "cancelled when the sweep stopped")
+            self._storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)

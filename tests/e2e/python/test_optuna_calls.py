@@ -148,9 +148,10 @@ def a_partial_front_is_named(lab):
 def nan_is_the_cause_of_a_failure(lab):
     for slots in 1, 2:
         result = run(lab, """
-            optuna.create_study().optimize(lambda t: t.number or float("nan"), n_trials=2)
+            optuna.create_study().optimize(lambda t: print("fit") or t.number or np.nan, n_trials=2)
         """, slots=slots)
-        assert "exit status" not in result.err and "\nerror:" not in result.err, result
+        assert "failed: The value nan is not acceptable\n" in result.err, result
+        assert "\nerror:" not in result.err, result
         trial = lab.json("show", "last/0")
         equal((trial["state"], trial["cause"]), ("failed", "The value nan is not acceptable"))
 
@@ -167,24 +168,50 @@ def dropped_files_of_the_front_are_named(lab):
 
 
 def only_inputs_are_part_of_the_code(lab):
-    for name in "0.json", "1.json", "best.json", "early.json", "late.json", "plot.py":
-        lab.write(name, "0")
+    for name in "0.json", "1.json", "best.json", "early.json", "late.json", "last.json", "plot.py":
+        lab.write(name, '{"a":0}')
     result = run(lab, """
         here = {!r}
-        json.load(open("early.json"))
+        json.load(open("early.json")), json.load(open("last.json"))
         def objective(trial):
             json.load(open("late.json"))
             os.system(f"echo $$ >{{here}}/{{trial.number}}.json")
             if trial.number == 0: open("best.json", "w").write("1")
             return trial.suggest_float("x", 0, 1)
         optuna.create_study().optimize(objective, n_trials=2)
+        open("last.json", "w").write("1")
     """.format(lab.folder), slots=1)
     assert "changed" not in result.err, result
-    for name in "early.json", "late.json", "plot.py":
+    for name in "early.json", "plot.py", "tune.py":
+        lab.write(name, '{ "a": 0 }')
+    confirm = "confirm", "last", "--http", "none", "--repeats"
+    errors = lab.winnow(*confirm, "2").err
+    assert "changed" not in errors and errors.count("replaced or removed your file") == 1, errors
+    for name in "early.json", "late.json":
         lab.write(name, "1")
-    errors = lab.winnow("confirm", "last", "--repeats", "2", "--http", "none").err
-    assert "changed between runs ('early.json', 'late.json')" in errors, errors
-    equal(errors.count("replaced or removed your file"), 1, errors)
+    assert "('early.json', 'late.json')" in lab.winnow(*confirm, "3", status=1).err
+    errors = lab.winnow(*confirm, "3", "--current").err
+    equal(errors.count("changed between runs ('early.json', 'late.json')"), 1, errors)
+
+
+def files_count_as_they_were_loaded(lab):
+    for slots in 1, 2:
+        for name in "c.json", "net.py":
+            lab.write(name, "0")
+        result = run(lab, """
+            import net
+            json.load(open("c.json"))
+            def edit(): os.system("echo $$ | tee c.json >net.py")
+            def objective(trial):
+                if not trial.study.best_trials: edit()
+                return trial.suggest_float("x", 0, 1)
+            edit()
+            os.system("mkdir -p .kept; cp c.json net.py .kept")
+            optuna.create_study().optimize(objective, n_trials=3)
+            os.system("cp .kept/* .")
+        """, slots=slots)
+        assert "changed" not in result.err and "could not get" not in result.err, result
+        assert "('c.json', 'net.py')" in lab.winnow("confirm", "last", status=1).err
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -193,4 +220,5 @@ else:
     main(a_callback_stops_the_study, no_trial_starts_after_the_end,
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
          pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure,
-         dropped_files_of_the_front_are_named, only_inputs_are_part_of_the_code)
+         dropped_files_of_the_front_are_named, only_inputs_are_part_of_the_code,
+         files_count_as_they_were_loaded)

@@ -195,10 +195,10 @@ def one_trial_is_stopped(lab):
 def killed_driver_resumes(lab):
     start_blocked(lab, 1).kill()
     resumed = lab.start(*command(slots=1))
-    wait_for("its second attempt", lambda: lab.lines("ran").count("1") == 2)
+    wait_for("its second attempt", lambda: "/1 runs again" in resumed.err())
     lab.write("go", "")
     equal((resumed.wait(), resumed.out()), (0, "COMPLETE COMPLETE COMPLETE\n"))
-    equal(lab.lines("ran"), list("0112"))
+    equal(lab.lines("ran"), list("012"))
     equal(lab.lines("variables"), ["[0, 1, 2, 0, 1, 2]"])
 
 

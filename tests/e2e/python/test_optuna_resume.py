@@ -125,7 +125,7 @@ def appended_lines_are_not_repeated(lab):
     check_exact(lab, """
         import logging
         logging.basicConfig(filename="log", format="%(message)s")
-        buffered = open("buffered", "w")
+        buffered = open("buffered", "w", encoding="utf-8-sig")
         def objective(trial):
             if not os.path.exists("table"): note("table", "header")
             for step in range(3):
@@ -139,7 +139,10 @@ def appended_lines_are_not_repeated(lab):
                     raise KeyboardInterrupt
             return 0
         storage = optuna.storages.JournalStorage(optuna.storages.JournalFileStorage("s.journal"))
-        optuna.create_study(storage=storage, study_name="s").optimize(objective, n_trials=3)
+        try:
+            optuna.create_study(storage=storage, study_name="s").optimize(objective, n_trials=3)
+        finally:
+            logging.warning("end")
     """, interruptions=3)
     backup, = Path(lab.home).rglob("removed-lines")
     assert "table <==\n(2, 0)\n" in backup.read_text()
@@ -147,15 +150,20 @@ def appended_lines_are_not_repeated(lab):
 
 def later_lines_are_never_removed(lab):
     write(lab, """
+        import subprocess
+        log, unused = open("log", "w"), open("unused", "w")
+        open("list", "w").write("[]")
         def objective(trial):
             note("table", "trial")
+            subprocess.run(["echo"], stdout=log)
+            json.dump([*json.load(open("list")), 1], open("list", "w"))
             interrupt("once", 9)
             return 0
         optuna.create_study().optimize(objective, n_trials=1)
     """)
     tune(lab, status=-9)
     lab.write("work/table", "trial\nmine\n")
-    assert "'table' may have some lines twice" in tune(lab)[2]
+    assert "'log', 'table', 'list' may have some entries twice" in tune(lab)[2]
     equal(lab.lines("work/table"), ["trial", "mine", "trial"])
 
 
@@ -339,6 +347,25 @@ def a_caught_interrupt_is_repeated(lab):
     equal(tune(lab)[1], "caught\n1 3\n")
 
 
+def an_abandoned_trial_fails(lab):
+    for number, storage in enumerate([None, "sqlite:///../s.db"]):
+        write(lab, f"""
+            seen, study = [], optuna.create_study(storage={storage!r}, study_name="s")
+            def objective(trial):
+                seen.append(trial.number)
+                if trial.number == 1: raise KeyboardInterrupt
+                if trial.number == 2: interrupt({number})
+                return 0
+            try:
+                study.optimize(objective, n_trials=3)
+            except KeyboardInterrupt:
+                study.optimize(objective, n_trials=2)
+            print(*seen, *(trial.state.name for trial in study.trials))
+        """)
+        tune(lab, status=130)
+        equal(tune(lab)[1], "0 1 2 3 COMPLETE FAIL COMPLETE COMPLETE\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -347,4 +374,4 @@ else:
          saved_work_may_be_skipped, a_skipped_call_is_explained, an_edit_between_calls_stops_it,
          later_trials_are_not_seen, killed_subprocesses_give_no_result,
          appended_lines_are_not_repeated, later_lines_are_never_removed,
-         a_caught_interrupt_is_repeated)
+         a_caught_interrupt_is_repeated, an_abandoned_trial_fails)
