@@ -28,8 +28,8 @@
 /* Below WINNOW_TMP, with lines "VERSION NAME"; written by import_hook.py. */
 #define LIBRARIES_LOG "winnow-libraries.log"
 /* In the directory that ends the command of an Optuna sweep. For each path that the
- * script reads or names, it has {is_output?, is_loaded?, hash?}. Edits of a loaded file
- * do not reach trials in place, and all trials run a stored copy of one with a hash. */
+ * script reads or names, it has {is_output?, stored?, loaded?}. All trials run the
+ * stored version, and those in place the loaded one. A version is a hash or {text}. */
 #define INPUT_LIST "inputs.json"
 
 struct code_file {
@@ -102,6 +102,18 @@ static void update_latest(struct code_watch *watch)
     set_files(&watch->latest, files);
 }
 
+/* False if trials use the file as it is on disk. */
+static bool
+hash_in_use(const struct code_watch *watch, const char *path, struct blob_hash *out)
+{
+    const json_t *input = json_object_get(watch->inputs, path);
+    const json_t *version = json_object_get(input, "stored");
+    if (version == NULL && watch->is_in_place) {
+        version = json_object_get(input, "loaded");
+    }
+    return code_hash_of_version(path, version, out);
+}
+
 /* Returns the nanoseconds that the call of stat took. */
 static int64_t scan_file(struct code_watch *watch, size_t i)
 {
@@ -112,13 +124,9 @@ static int64_t scan_file(struct code_watch *watch, size_t i)
     struct file_stamp stamp =
         stat(path, &status) == 0 ? file_stamp_of(&status) : (struct file_stamp){ 0 };
     int64_t stat_ns = clock_mono().ns - begun.ns;
-    const json_t *input = json_object_get(watch->inputs, watch->paths.ptr[i]);
-    bool is_loaded =
-        file->is_used && watch->is_in_place && json_flag(input, "is_loaded");
-    if (!file->is_output && !is_loaded
-        && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
+    if (!file->is_output && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
         bool is_read = code_use_add_file(&watch->use, path, &file->hash);
-        is_read |= blob_hash_parse(str_from(json_text(input, "hash")), &file->hash);
+        is_read |= hash_in_use(watch, watch->paths.ptr[i], &file->hash);
         file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
         file->stamp = stamp;
         file->changed = watch->latest.scan;

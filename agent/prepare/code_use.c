@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 #include "base/ascii.h"
+#include "base/json_reader.h"
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "core/spec/spec_set.h"
@@ -83,6 +84,19 @@ void code_hash(const char *path, struct strbuf *text, struct blob_hash *out)
         spec_print_flow(root, text);
     }
     blob_of_bytes(strbuf_cstr(text), text->len, out);
+}
+
+bool code_hash_of_version(const char *path,
+                          const json_t *version,
+                          struct blob_hash *out)
+{
+    if (json_str(version, "text") == NULL) {
+        return blob_hash_parse(str_from(text_or(json_string_value(version), "")), out);
+    }
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_FILE_BYTES_MAX);
+    strbuf_adds(&text, json_text(version, "text"));
+    code_hash(path, &text, out);
+    return true;
 }
 
 bool code_use_add_file(struct code_use *use,

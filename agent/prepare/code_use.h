@@ -7,6 +7,7 @@
 #define AGENT_PREPARE_CODE_USE_H
 
 #include "agent/prepare/code_files.h"
+#include "base/json.h"
 #include "package/package.h"
 
 /* Starts zeroed. The maps are sets of hashes. */
@@ -32,5 +33,10 @@ void code_use_fini(struct code_use *use);
 
 /* Ignores comments and layout in YAML and JSON, which it removes from `text`. */
 void code_hash(const char *path, struct strbuf *text, struct blob_hash *out);
+/* The same for what `winnow optuna` notes: a hash, or {text}. False if it is neither.
+ */
+bool code_hash_of_version(const char *path,
+                          const json_t *version,
+                          struct blob_hash *out);
 
 #endif

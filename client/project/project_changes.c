@@ -248,19 +248,17 @@ compare_words(struct stored *stored, const struct version *version, const char *
     }
 }
 
-static bool config_differs(const char *path, const char *loaded)
+static bool differs_from(const char *path, const json_t *loaded)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CODE_FILE_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     struct blob_hash then;
     struct blob_hash now;
-    if (loaded == NULL || file_role_of(path, false) != ROLE_CONFIG
+    bool counts = json_is_string(loaded) || file_role_of(path, false) == ROLE_CONFIG;
+    if (!counts || !code_hash_of_version(path, loaded, &then)
         || fsx_read_file(path, &text, NULL) != ERR_OK) {
         return false;
     }
     code_hash(path, &text, &now);
-    strbuf_reset(&text);
-    strbuf_adds(&text, loaded);
-    code_hash(path, &text, &then);
     return !blob_hash_eq(&then, &now);
 }
 
@@ -282,13 +280,7 @@ compare_modules(struct stored *stored, const struct version *version, const char
     json_object_foreach(modules, name, known)
     {
         AUTO_FREE char *path = fsx_path_join(version->root, name);
-        struct blob_hash then;
-        struct blob_hash now;
-        uint64_t size = 0;
-        if (config_differs(path, json_str(known, "text"))
-            || (blob_hash_parse(str_from(text_or(json_string_value(known), "")), &then)
-                && blob_of_file(path, &now, &size, NULL) == ERR_OK
-                && !blob_hash_eq(&then, &now))) {
+        if (differs_from(path, known)) {
             add_change(stored, version, name);
         }
     }

@@ -39,7 +39,8 @@ class LoadedFiles:
         self.script = {self.relative(script): hashlib.sha256(source).hexdigest()}
         self.modules: dict[str, str | None] = {}
         self.texts: dict[str, str] = {}
-        self.written: set[str] = set()  # Those of `texts` that are outputs after all.
+        self.named: set[str] = set()  # By objectives.
+        self.written: set[str] = set()  # Those of `texts` and `named` that are outputs after all.
         self.is_in_call = False
         self._seen: dict[str, set[str]] = {}
 
@@ -59,7 +60,7 @@ class LoadedFiles:
             self.texts[name] = text
 
     def note_write(self, path: Any) -> None:
-        if self.texts and (name := self.relative(path)) in self.texts:
+        if (name := self.relative(path)) in self.texts or name in self.named:
             self.written.add(name)
 
     def _on_open(self, file: Any, _is_new: bool) -> None:
@@ -70,7 +71,8 @@ class LoadedFiles:
 
     def _rename(self, original: Any, src: Any, dst: Any, **options: Any) -> None:
         original(src, dst, **options)
-        self.note_write(dst)
+        with contextlib.suppress(OSError):  # The working directory may be gone.
+            self.note_write(dst)
 
     def install(self, files: OpenFiles) -> None:
         original = importlib.machinery.SourceFileLoader.path_stats
@@ -87,7 +89,8 @@ class LoadedFiles:
 
 
 class SweepInputs:
-    """`named` are the files that the objective names. They count until a trial has ended.
+    """`named` are the files that the objective names. They count until a trial has ended
+    that has changed them without reading them.
     `loads_once`: trials share the driver's memory, and do not run the script's setup again."""
 
     def __init__(self, loaded: LoadedFiles, run: Run, files: SweepDirectory, named: Iterable[str],
@@ -98,28 +101,32 @@ class SweepInputs:
         self._loads_once = loads_once
         self._setup = set(loaded.texts)
         self._named = set(map(loaded.relative, named))
+        self._unopened = set(self._named)
+        loaded.named |= self._named
         self._modules: dict[str, str] = {}  # Relative paths by absolute ones.
         self._read: dict[str, str] = {}  # By the objective; likewise.
         self._has_result = False
         self._saved: dict[str, Any] = {}
 
-    def add_trial(self, data_files: Iterable[str], written: Iterable[str]) -> None:
+    def add_trial(self, data_files: Iterable[str], result: dict[str, Any]) -> None:
         self._has_result = True
+        self._unopened -= set(map(self._loaded.relative, result.get("opened", [])))
         for path in set(data_files) - self._read.keys():
             self._read[path] = self._loaded.relative(path)
             self._loaded.add_text(path)
-        for path in written:
+        for path in result.get("written", []):
             self._loaded.note_write(path)
         self.save()
 
     def _uses(self) -> dict[str, Any]:
         """For agent/trial_code.c."""
-        uses: dict[str, Any] = {name: {"is_loaded": self._loads_once}
-                                for name in (*self._setup, *self._modules.values())}
-        uses.update({name: {"is_output": self._has_result} for name in self._named})
+        uses: dict[str, Any] = {name: {"loaded": version} if self._loads_once else {}
+                                for name, version in self._versions().items()}
+        uses.update({name: {"is_output": self._has_result and name in self._unopened}
+                     for name in self._named})
         uses.update({name: {} for name in self._read.values()})
         uses.update({name: {"is_output": True} for name in self._loaded.written})
-        uses.update({name: {"hash": digest} for name, digest in self._loaded.script.items()})
+        uses.update({name: {"stored": digest} for name, digest in self._loaded.script.items()})
         return uses
 
     def _versions(self) -> dict[str, Any]:

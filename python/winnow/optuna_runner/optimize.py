@@ -559,7 +559,7 @@ class OptimizeCall:
         self._call.note_reads(result.get("opened", []))
         if self._options.shares_directory:
             self._check_modules(result.get("modules", {}), reference)
-        self._driver.inputs[files.name].add_trial(self._call.data_files, result.get("written", []))
+        self._driver.inputs[files.name].add_trial(self._call.data_files, result)
         self._check_files("shared", result.get("read_back", []), reference)
         self._check_files("overwritten", result.get("written", []), reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):

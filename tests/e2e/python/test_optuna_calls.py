@@ -212,6 +212,20 @@ def files_count_as_they_were_loaded(lab):
         """, slots=slots)
         assert "changed" not in result.err and "could not get" not in result.err, result
         assert "('c.json', 'net.py')" in lab.winnow("confirm", "last", status=1).err
+    lab.winnow("confirm", "last", "--current", "-k", "1", "--repeats", "2", "--http", "none")
+    assert "('c.json', 'net.py')" in lab.json("show")["warnings"]["code_change"]
+
+
+def an_edit_in_the_first_trial_is_noticed(lab):
+    lab.write("c.json", "0")
+    run(lab, """
+        def objective(trial):
+            value = json.load(open("c.json"))
+            if trial.number == 0: os.system("echo 1 >c.json")
+            return value
+        optuna.create_study().optimize(objective, n_trials=3)
+    """, slots=1)
+    assert "trial 0 ran version 1" in lab.json("show")["warnings"]["code_change"]
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -221,4 +235,4 @@ else:
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
          pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure,
          dropped_files_of_the_front_are_named, only_inputs_are_part_of_the_code,
-         files_count_as_they_were_loaded)
+         files_count_as_they_were_loaded, an_edit_in_the_first_trial_is_noticed)
