@@ -9,11 +9,14 @@ import dataclasses
 import functools
 import io
 import json
+import logging
 import os
+import weakref
 import zlib
 from collections.abc import Iterator
 from typing import Any
 
+from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.script_files import OpenFiles, is_log, wrap_function
 
 
@@ -49,6 +52,13 @@ def reusing_directories(journal: str) -> Iterator[None]:
         os.mkdir = previous
 
 
+def _delayed_logs() -> list[Any]:
+    """The open files for which a MemoryHandler still has records of earlier trials."""
+    handlers = [reference() for reference in getattr(logging, "_handlerList")]
+    return [getattr(handler.target, "stream", None) for handler in handlers
+            if hasattr(handler, "target") and getattr(handler, "buffer", None)]
+
+
 @dataclasses.dataclass
 class _Addition:
     """What an attempt was seen to append to a file."""
@@ -82,27 +92,38 @@ class _Addition:
 
 
 class Appends:
-    """One trial's additions to files. `ignored` is the file of the study's storage, if any."""
+    """The additions to files of one trial, or of a script after it was interrupted. The file of
+    Optuna's `storage` is left alone."""
 
-    def __init__(self, journal: str, ignored: str | None = None) -> None:
+    def __init__(self, journal: str, storage: Any = None) -> None:
+        ignored = getattr(getattr(storage, "_backend", None), "_file_path", None)
         self._journal = journal
         self._ignored = ignored and os.path.realpath(ignored)
         self._earlier: dict[str, _Addition] = {}
         self._current: dict[str, _Addition] = {}
         self._first_modes: dict[str, str] = {}
-        self._is_running = False
-        self.repeated: list[str] = []
+        self._observed: weakref.WeakSet[Any] = weakref.WeakSet()
+        self._delayed = _delayed_logs()
         for entry in _read_journal(journal):
             with contextlib.suppress(ValueError):  # A full disk may have cut it short.
                 addition = _Addition(**json.loads(entry))
                 self._earlier[addition.path] = addition
 
-    def remove_earlier(self, backup: str) -> list[str]:
-        """No other trial may be running. Returns the files from which it moved text to `backup`."""
+    def remove_earlier(self, writer: str, files: OpenFiles) -> None:
+        """No trial may be running. `writer` says what runs again."""
+        backup = os.path.join(os.path.dirname(self._journal), "removed-lines")
         removed = [addition for addition in self._earlier.values() if addition.remove(backup)]
         for addition in removed:
             del self._earlier[addition.path]
-        return [os.path.relpath(addition.path) for addition in removed if addition.length]
+        if paths := [os.path.relpath(addition.path) for addition in removed if addition.length]:
+            files.seek_logs_to_end()
+            notify(f"{writer} runs again, so the lines that it had added to {quoted(paths)} were "
+                   f"moved to '{os.path.relpath(backup)}'")
+
+    def left_over(self) -> list[str]:
+        """The files that keep what an earlier attempt has appended."""
+        return [os.path.relpath(addition.path) for addition in self._earlier.values()
+                if addition.has_written() and not addition.is_rewritten]
 
     def _is_repeated(self, addition: _Addition) -> bool:
         earlier = self._earlier.get(addition.path)
@@ -115,32 +136,31 @@ class Appends:
     def _addition_to(self, file: Any, is_new_file: bool = False) -> _Addition | None:
         with contextlib.suppress(OSError):
             path = os.readlink(f"/proc/self/fd/{file.fileno()}")
-            if (self._is_running and path not in self._current and path != self._ignored
-                    and os.path.isfile(path)):
+            if path not in self._current and path != self._ignored and os.path.isfile(path):
                 self._current[path] = _Addition(path, os.path.getsize(path), is_new_file)
                 self._save(self._current[path])
             return self._current.get(path)
         return None
 
-    def _write(self, raw: io.FileIO, data: Any) -> int:
-        addition = self._addition_to(raw)
+    def _write(self, raw: io.FileIO, addition: _Addition, data: Any) -> int:
         count = io.FileIO.write(raw, data)
-        if addition is not None:
-            addition.length += count
-            addition.checksum = zlib.crc32(data[:count], addition.checksum)
-            self._save(addition)
+        addition.length += count
+        addition.checksum = zlib.crc32(data[:count], addition.checksum)
+        self._save(addition)
         return count
 
     def _observe(self, file: Any, is_new_file: bool = False) -> None:
         """Binary files are never cut, because their formats may have offsets elsewhere."""
-        if self._addition_to(file, is_new_file) and isinstance(file, io.TextIOWrapper):
+        addition = self._addition_to(file, is_new_file)
+        if addition and isinstance(file, io.TextIOWrapper) and file not in self._delayed:
             raw = getattr(file.buffer, "raw")
-            raw.write = functools.partial(self._write, raw)
+            raw.write = functools.partial(self._write, raw, addition)
+            self._observed.add(raw)
 
     def _on_open(self, file: Any, is_new_file: bool) -> None:
         if "a" in file.mode:
             self._observe(file, is_new_file)
-        elif self._is_running and isinstance(file, io.TextIOWrapper):
+        elif isinstance(file, io.TextIOWrapper):
             first_mode = self._first_modes.setdefault(os.path.abspath(file.name), file.mode)
             if "r" in first_mode and file.writable() and (addition := self._addition_to(file)):
                 addition.is_rewritten = True
@@ -148,19 +168,21 @@ class Appends:
 
     @contextlib.contextmanager
     def recording(self, files: OpenFiles) -> Iterator[None]:
-        """Afterwards, `repeated` has the files in which this attempt's additions follow those of an
-        earlier one. An exception leaves the journal for the next attempt, and what the script's
-        handlers then add to the same files is recorded too."""
-        files.observers["appends"], self._is_running = self._on_open, True
+        files.observers["appends"] = self._on_open
         for file in filter(is_log, files.flush()):
             self._observe(file)
         try:
             yield
         finally:
             files.flush()
-            self._is_running = False
-        ended, self._current = self._current, {}
-        self.repeated = [os.path.relpath(addition.path) for addition in ended.values()
-                         if self._is_repeated(addition) and addition.has_written()]
+            del files.observers["appends"]
+            for raw in list(self._observed):
+                del raw.write
+
+    def finish(self) -> list[str]:
+        """No further attempt follows. Returns the files in which this one's additions come after
+        those of an earlier one."""
         with contextlib.suppress(OSError):
             os.unlink(self._journal)
+        return [os.path.relpath(addition.path) for addition in self._current.values()
+                if self._is_repeated(addition) and addition.has_written()]

@@ -74,6 +74,7 @@ class Driver:
         self.loaded = LoadedFiles(options.directory, argv[0], source)
         self.inputs: dict[str, SweepInputs] = {}  # By the sweep's name.
         self.on_abandon: Callable[[], None] = lambda: None  # Of the last interrupted call.
+        self.after_interrupt = contextlib.ExitStack()  # Until the next call, or the script's end.
         self.mlflow = RunRecorder()
         self.active: Any = None  # The running call of optimize.
         self._raised: BaseException | None = None  # By the last call of optimize.
@@ -196,6 +197,7 @@ class Driver:
             raise WinnowError("Study.optimize in a thread or child process is not supported; "
                               "call it once from the main thread, and winnow runs the trials "
                               "in parallel")
+        self.after_interrupt.close()
         self.resumed_files.check_reads()
         call = self.active = OptimizeCall(self, study, arguments)
         self.loaded.is_in_call = True
@@ -311,7 +313,8 @@ class Driver:
         after_import("mlflow", self.mlflow.patch)
         after_import("optuna", self.patch)
         try:
-            status = self._run_script()
+            with self.after_interrupt:
+                status = self._run_script()
         except KeyboardInterrupt:
             if self.run.record["calls"]:
                 notify("interrupted; run the same command again to resume")

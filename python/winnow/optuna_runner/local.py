@@ -18,7 +18,7 @@ from winnow._program import WinnowError
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, codec, objective, seeds, server, variables, workers
 from winnow.optuna_runner.attempts import Appends, reusing_directories
-from winnow.optuna_runner.script import notify, quoted
+from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.script_files import installed_files
 from winnow.optuna_runner.separate import FILES_MAX, SeparateTrials
 from winnow.optuna_runner.state import SweepDirectory
@@ -108,7 +108,7 @@ def _watching_interrupts(sweep: SweepDriver,
     finally:
         if is_affected:
             notify("the trial has used subprocesses, which Ctrl-C may have killed, so it stops now "
-                   "and runs again when you resume")
+                   "and runs again when you resume. What they have written to files stays")
         if signal.getsignal(signal.SIGINT) is handle:
             signal.signal(signal.SIGINT, previous)
 
@@ -167,16 +167,6 @@ class LocalTrials:
             objective.log_param(name, ended.distributions[name], value)
         return objective.report(result, ended, entry["result"])
 
-    def _undo_earlier_attempt(self, index: int) -> Appends:
-        backend = getattr(self._study._storage, "_backend", None)
-        appends = Appends(self._files.append_journal(), getattr(backend, "_file_path", None))
-        backup = self._files.path("removed-lines")
-        if paths := appends.remove_earlier(backup):
-            self._driver.open_files.seek_logs_to_end()
-            notify(f"trial {self._files.name}/{index} runs again, so the lines that it had added "
-                   f"to {quoted(paths)} were moved to '{os.path.relpath(backup)}'")
-        return appends
-
     def _evaluate(self, index: int, check: Callable[[bool], None]) -> tuple[dict[str, Any], Any]:
         """In the script's own study, where an interrupted trial stays running until it resumes."""
         study, job = self._study, self._job
@@ -184,12 +174,14 @@ class LocalTrials:
             ended = self._writer.get(index)
             return objective.describe(study, ended, job, self._codec), ended
         template = objective.running_template(study, job, index, self._codec)
-        trial_id, appends = self._writer.write(index, template), self._undo_earlier_attempt(index)
+        trial_id = self._writer.write(index, template)
+        appends = Appends(self._files.append_journal(), study._storage)
+        appends.remove_earlier(f"trial {self._files.name}/{index}", self._driver.open_files)
         with reusing_directories(self._files.directory_journal(index)):
             with appends.recording(self._driver.open_files):
                 result, ended = objective.call(study, trial_id, self._arguments, job, self._codec,
                                                check)
-        return {**result, "warnings": {"appended": appends.repeated}}, ended
+        return {**result, "warnings": {"appended": appends.finish()}}, ended
 
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any],
               sweep: SweepDriver) -> int:

@@ -24,6 +24,7 @@ from optuna.trial import TrialState
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
+from winnow.optuna_runner.attempts import Appends
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import LocalTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
@@ -104,7 +105,7 @@ class OptimizeCall:
         self._started = time.monotonic()
         self._progress: Any = None
         self._process: SweepDriver | None = None
-        self._writer: StudyWriter | None = None  # of the latest sweep
+        self._latest: _Sweep | None = None
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
         self._checking_s = 0.0
@@ -197,13 +198,26 @@ class OptimizeCall:
     def _note_interrupt(self) -> None:
         """Optuna fails the running trials. In a storage, that must wait until the script has gone
         on without them, because a finished trial cannot run again."""
-        if self._writer is None:
+        if (sweep := self._latest) is None:
             return
         self._call.note_interrupt({**self._state(), "aborted": {
-            index: self._codec.pack_trial(one) for index, one in self._writer.running().items()}})
-        self._driver.on_abandon = self._writer.fail_running
+            index: self._codec.pack_trial(one) for index, one in sweep.writer.running().items()}})
+        self._driver.on_abandon = sweep.writer.fail_running
         if self._is_in_memory:
-            self._writer.fail_running()
+            sweep.writer.fail_running()
+        self._driver.after_interrupt.enter_context(
+            self._script_appends(sweep).recording(self._driver.open_files))
+
+    def _script_appends(self, sweep: _Sweep) -> Appends:
+        return Appends(sweep.files.path("appends-script"), self._study._storage)
+
+    def _undo_script_appends(self, sweep: _Sweep) -> None:
+        """Its handlers may have saved the results so far, and will save them again."""
+        appends = self._script_appends(sweep)
+        appends.remove_earlier("the code after optimize", self._driver.open_files)
+        if paths := appends.left_over():
+            notify(f"what the script added to {quoted(paths)} after the interruption stays there")
+        appends.finish()
 
     def _add_to_replay(self, error: BaseException | None) -> None:
         self._driver.replayed.append({
@@ -212,9 +226,11 @@ class OptimizeCall:
             "cause": str(getattr(error, "__cause__", None) or "")})
 
     def _run_sweeps(self) -> None:
-        sweep = self._resume()
+        sweep, is_exact = self._resume(), self._driver.is_exact
         self._driver.leave_recorded_calls()
         self._call.repeat_interrupt()
+        if sweep is not None and is_exact:
+            self._undo_script_appends(sweep)
         with self._driver.open_files.shared_with_trials():
             continues = sweep is None or self._run_sweep(sweep)
             while (continues and not self._record["done"] and not self._is_over()
@@ -347,8 +363,9 @@ class OptimizeCall:
         files = SweepDirectory(os.path.join(self._run.directory, name))
         job = read_pickle(files.path("job"))
         waiting = [number for number, _ in job["waiting"]]
-        self._writer = StudyWriter(self._study, name, waiting, files.start_times)
-        return _Sweep(files, job, self._writer)
+        writer = StudyWriter(self._study, name, waiting, files.start_times)
+        self._latest = _Sweep(files, job, writer)
+        return self._latest
 
     def _list_inputs(self, sweep: _Sweep) -> None:
         inputs = self._driver.inputs[sweep.files.name] = SweepInputs(

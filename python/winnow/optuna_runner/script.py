@@ -39,7 +39,7 @@ class TrialTraceback(Exception):
 
 
 def notify(message: str) -> None:
-    print(f"winnow: {message}", file=sys.stderr, flush=True)
+    print(f"winnow: {message}\n", end="", file=sys.stderr, flush=True)
 
 
 class _ImportHook:

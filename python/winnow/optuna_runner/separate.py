@@ -102,7 +102,7 @@ class SeparateTrials:
             result, ended = self._call(index)
         if result["stop"]:
             files.mark("stop")
-        result.update(warnings={**self._warnings(), "appended": appends.repeated},
+        result.update(warnings={**self._warnings(), "appended": appends.finish()},
                       read_back=sorted(tracked.read_back)[:FILES_MAX],
                       modules={path: digest for path, digest in result["modules"].items()
                                if path not in tracked.written})

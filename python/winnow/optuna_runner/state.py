@@ -8,6 +8,7 @@
                               study's latest attributes, the snapshot of its call, and marker files
             directories/N     the directories that trial N has made
             appends-RUN_ID    what an unfinished trial has appended to files
+            appends-script    the same for the script after an interruption
             removed-lines     what was removed from those files before it ran again
 """
 from __future__ import annotations

@@ -201,7 +201,7 @@ def files_count_as_they_were_loaded(lab):
         result = run(lab, """
             import net
             json.load(open("c.json"))
-            def edit(): os.system("echo $$ | tee c.json >net.py")
+            def edit(): os.system("test $WINNOW_COPY || echo $$ | tee c.json >net.py")
             def objective(trial):
                 if not trial.study.best_trials: edit()
                 return trial.suggest_float("x", 0, 1)
@@ -213,7 +213,8 @@ def files_count_as_they_were_loaded(lab):
         assert "changed" not in result.err and "could not get" not in result.err, result
         assert "('c.json', 'net.py')" in lab.winnow("confirm", "last", status=1).err
     lab.winnow("confirm", "last", "--current", "-k", "1", "--repeats", "2", "--http", "none")
-    assert "('c.json', 'net.py')" in lab.json("show")["warnings"]["code_change"]
+    warning = lab.json("show")["warnings"]["code_change"]
+    assert "'c.json'" in warning and "'net.py'" in warning, warning
 
 
 def an_edit_in_the_first_trial_is_noticed(lab):

@@ -366,6 +366,32 @@ def an_abandoned_trial_fails(lab):
         equal(tune(lab)[1], "0 1 2 3 COMPLETE FAIL COMPLETE COMPLETE\n")
 
 
+def results_of_a_handler_are_not_repeated(lab):
+    check_exact(lab, """
+        study = optuna.create_study()
+        try:
+            study.optimize(lambda trial: interrupt(min(trial.number, 1)) or 0, n_trials=4)
+        finally:
+            for trial in study.trials: note("table", trial.number)
+    """, interruptions=2)
+
+
+def delayed_records_are_not_removed(lab):
+    write(lab, """
+        import logging.handlers
+        logging.root.addHandler(
+            logging.handlers.MemoryHandler(2, target=logging.FileHandler("log")))
+        def objective(trial):
+            logging.warning(trial.number)
+            if trial.number == 1: interrupt("once", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=2)
+    """)
+    tune(lab, status=-9)
+    tune(lab)
+    equal(lab.lines("work/log")[:2], ["0", "1"])
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -374,4 +400,5 @@ else:
          saved_work_may_be_skipped, a_skipped_call_is_explained, an_edit_between_calls_stops_it,
          later_trials_are_not_seen, killed_subprocesses_give_no_result,
          appended_lines_are_not_repeated, later_lines_are_never_removed,
-         a_caught_interrupt_is_repeated, an_abandoned_trial_fails)
+         a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
+         results_of_a_handler_are_not_repeated, delayed_records_are_not_removed)
