@@ -7,7 +7,6 @@ strings names counts too. A file that changes during the search is an output.
 from __future__ import annotations
 
 import contextlib
-import functools
 import os
 import stat
 import sys
@@ -33,21 +32,32 @@ def file_time() -> float:
     return time.clock_gettime(_FILE_CLOCK)
 
 
-@functools.cache
-def _watchers() -> dict[int, set[str]]:
-    """An audit hook cannot be removed, so there is one for the process."""
-    watchers: dict[int, set[str]] = {}
+class _Reads:
+    """Passes the files that this process opens for reading to its watchers."""
 
-    def note(event: str, args: Any) -> None:
-        if event == "open" and watchers and not args[2] & os.O_ACCMODE:
+    def __init__(self) -> None:
+        self.watchers: dict[int, set[str]] = {}
+        self.is_observed = False  # Something calls `note`.
+
+    def note(self, name: Any) -> None:
+        for paths in list(self.watchers.values()):
             with contextlib.suppress(OSError, TypeError):  # It may be a descriptor.
-                path = os.path.abspath(os.fsdecode(args[0]))
-                for paths in list(watchers.values()):
-                    if len(paths) < OPENED_MAX and "-packages/" not in path:
-                        paths.add(path)
+                path = os.path.abspath(os.fsdecode(name))
+                if len(paths) < OPENED_MAX and "-packages/" not in path:
+                    paths.add(path)
 
-    sys.addaudithook(note)
-    return watchers
+    def observe(self) -> None:
+        """An audit hook cannot be removed, so there is one for the process."""
+        def hook(event: str, args: Any) -> None:
+            if event == "open" and not args[2] & os.O_ACCMODE:
+                self.note(args[0])
+
+        if not self.is_observed:
+            self.is_observed = True
+            sys.addaudithook(hook)
+
+
+READS = _Reads()
 
 
 def _may_be_data(path: str, relative: str) -> bool:
@@ -61,11 +71,12 @@ def opened_files() -> Iterator[list[str]]:
     """Afterwards, the list has the data files that were opened for reading, as relative paths."""
     found: list[str] = []
     directory = os.getcwd()
-    paths = _watchers()[id(found)] = set()
+    READS.observe()
+    paths = READS.watchers[id(found)] = set()
     try:
         yield found
     finally:
-        del _watchers()[id(found)]
+        del READS.watchers[id(found)]
         found += [relative for path in sorted(paths)
                   if _may_be_data(path, relative := os.path.relpath(path, directory))][:FILES_MAX]
 

@@ -19,7 +19,7 @@ from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
 from winnow.optuna_runner import agent, seeds
 from winnow.optuna_runner.codec import Codec
-from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
+from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs, observe_reads
 from winnow.optuna_runner.mlflow_runs import RunRecorder
 from winnow.optuna_runner.resumed_files import ResumedFiles
 from winnow.optuna_runner.resumed_studies import ResumedStudies
@@ -308,6 +308,7 @@ class Driver:
         seeds.seed_libraries(self.run.record["seed"])
         self.open_files.install()
         self.loaded.install(self.open_files)
+        observe_reads(self.open_files)
         if self.run.record["calls"] and self.is_exact:
             self.resumed_files.protect(self.options.home)
         after_import("mlflow", self.mlflow.patch)

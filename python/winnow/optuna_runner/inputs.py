@@ -10,9 +10,11 @@ import importlib.machinery
 import io
 import json
 import os
+import sys
 from collections.abc import Iterable
 from typing import Any
 
+from winnow._data_files import READS
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles, wrap_function
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file
@@ -28,6 +30,24 @@ def _read_text(path: str) -> str | None:
             with io.FileIO(path) as file:
                 return None if b"\0" in (data := file.readall()) else data.decode()
     return None
+
+
+def observe_reads(files: OpenFiles) -> None:
+    """Replaces the audit hook, which Python also calls for every `id()`: 100,000 times while
+    scikit-learn fits a small forest."""
+    def on_open(file: Any, _is_new: bool) -> None:
+        if not file.writable():
+            READS.note(file.name)
+
+    def open_descriptor(original: Any, path: Any, flags: int, *args: Any, **kwargs: Any) -> Any:
+        if not flags & os.O_ACCMODE:
+            READS.note(path)
+        return original(path, flags, *args, **kwargs)
+
+    files.observers["reads"], READS.is_observed = on_open, True
+    wrap_function(os, "open", open_descriptor)
+    if "bz2" in sys.modules:  # It has kept the original.
+        setattr(sys.modules["bz2"], "_builtin_open", open)
 
 
 class LoadedFiles:
