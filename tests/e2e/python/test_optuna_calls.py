@@ -191,7 +191,8 @@ def only_inputs_are_part_of_the_code(lab):
         lab.write(name, "1")
     assert "('early.json', 'late.json')" in lab.winnow(*confirm, "3", status=1).err
     errors = lab.winnow(*confirm, "3", "--current").err
-    equal(errors.count("changed between runs ('early.json', 'late.json')"), 1, errors)
+    _, warning = errors.split("changed between runs (")
+    equal(sorted(warning.partition(")")[0].split(", ")), ["'early.json'", "'late.json'"])
 
 
 def files_count_as_they_were_loaded(lab):
