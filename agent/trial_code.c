@@ -27,10 +27,6 @@
 #define SCAN_PAUSE_FACTOR 50
 /* Below WINNOW_TMP, with lines "VERSION NAME"; written by import_hook.py. */
 #define LIBRARIES_LOG "winnow-libraries.log"
-/* In the directory that ends the command of an Optuna sweep. For each path that the
- * script reads or names, it has {is_output?, stored?, loaded?}. All trials run the
- * stored version, and those in place the loaded one. A version is a hash or {text}. */
-#define INPUT_LIST "inputs.json"
 
 struct code_file {
     struct file_stamp stamp;
@@ -42,7 +38,7 @@ struct code_file {
 struct code_watch {
     char *root;
     char *input_list; /* its path; empty: there is none */
-    bool is_package, is_in_place;
+    bool is_package, is_in_place, uses_stored_inputs;
     /* For the loop's thread: */
     size_t users;
     struct mono last_use;
@@ -78,10 +74,19 @@ static bool looks_like_config(const char *path)
     return file_role_of(path, false) == ROLE_CONFIG || file_is_text_input(path);
 }
 
+/* The trial itself puts the stored text into its copy. */
+static bool is_restored(const struct code_watch *watch, const char *path)
+{
+    const json_t *input = json_object_get(watch->inputs, path);
+    return watch->uses_stored_inputs
+           && json_is_object(json_object_get(input, "loaded"));
+}
+
 static bool may_be_output(const struct code_watch *watch, size_t i)
 {
     return watch->files[i].is_used && !watch->files[i].is_output
-           && looks_like_config(watch->paths.ptr[i]);
+           && looks_like_config(watch->paths.ptr[i])
+           && !is_restored(watch, watch->paths.ptr[i]);
 }
 
 static void update_latest(struct code_watch *watch)
@@ -108,7 +113,8 @@ hash_in_use(const struct code_watch *watch, const char *path, struct blob_hash *
 {
     const json_t *input = json_object_get(watch->inputs, path);
     const json_t *version = json_object_get(input, "stored");
-    if (version == NULL && watch->is_in_place) {
+    bool is_in_memory = watch->is_in_place && !json_flag(input, "is_reread");
+    if (version == NULL && (is_in_memory || is_restored(watch, path))) {
         version = json_object_get(input, "loaded");
     }
     return code_hash_of_version(path, version, out);
@@ -291,7 +297,13 @@ static char *input_list_of(const struct sweep_spec *spec)
         return mem_strdup("");
     }
     const char *dir = command_word(spec->command, command_words_len(spec->command) - 1);
-    return fsx_path_join(dir, INPUT_LIST);
+    return fsx_path_join(dir, OPTUNA_INPUT_LIST);
+}
+
+bool trial_uses_stored_inputs(const struct trial *trial)
+{
+    return trial->sweep->spec->of_optuna && trial->sweep->package.hex[0] == '\0'
+           && preparer_uses_stored_files(&trial->agent->preparer, trial->sweep);
 }
 
 /* The cells of a matrix share a watch. An idle one is dropped, so that later sweeps
@@ -318,6 +330,7 @@ static struct code_watch *watch_for(const struct trial *trial)
     watch->input_list = mem_take(&input_list);
     watch->is_package = strcmp(watch->root, trial->sweep->root) != 0;
     watch->is_in_place = is_in_place;
+    watch->uses_stored_inputs = trial_uses_stored_inputs(trial);
     watch->sent = json_object();
     watch->latest.watch = watch;
     pthread_mutex_init(&watch->lock, NULL);

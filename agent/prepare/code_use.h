@@ -10,6 +10,12 @@
 #include "base/json.h"
 #include "package/package.h"
 
+/* In the directory that ends the command of an Optuna sweep. For each path that the
+ * script reads or names, it has {is_output?, stored?, loaded?, is_reread?}. All trials
+ * run the stored version, and those in place the loaded one unless they read the file
+ * again. A version is a hash or {text}. */
+#define OPTUNA_INPUT_LIST "inputs.json"
+
 /* Starts zeroed. The maps are sets of hashes. */
 struct code_use {
     struct map_u64 sweeps, words;

@@ -396,9 +396,9 @@ print_files(const struct reproduction *repro, const json_t *files, struct strbuf
         AUTO_FREE char *changed =
             repro->where.connect != NULL
                 ? NULL
-                : project_changed_scripts(repro->where.home,
-                                          json_text(repro->sweep, "id"),
-                                          PROJECT_LAST_REVISION);
+                : project_changed_files(repro->where.home,
+                                        json_text(repro->sweep, "id"),
+                                        PROJECT_LAST_REVISION);
         if (changed != NULL) {
             strbuf_addf(out, "Changed since the original run: %s\n", changed);
         }

@@ -58,7 +58,8 @@ int64_t project_change_time(const char *home, const char *sweep);
 char *
 project_changed_scripts(const char *home, const char *sweep, int64_t since_ms) MUST_USE;
 
-/* Whether the sweep's packages hold the whole directory, with the code of that time. */
+/* Whether the sweep's packages hold the whole directory, with the code of that time.
+ * For an Optuna script, it is enough that the changed files are stored. */
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms);
 
 /* Whether its trials run its package instead of the directory: in a pool, and anywhere

@@ -253,37 +253,48 @@ static bool differs_from(const char *path, const json_t *loaded)
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
     struct blob_hash then;
     struct blob_hash now;
-    bool counts = json_is_string(loaded) || file_role_of(path, false) == ROLE_CONFIG;
-    if (!counts || !code_hash_of_version(path, loaded, &then)
+    if (!code_hash_of_version(path, loaded, &then)
         || fsx_read_file(path, &text, NULL) != ERR_OK) {
         return false;
     }
-    code_hash(path, &text, &now);
+    if (json_is_string(loaded)) {
+        blob_of_bytes(strbuf_cstr(&text), text.len, &now);
+    } else {
+        code_hash(path, &text, &now);
+    }
     return !blob_hash_eq(&then, &now);
 }
 
-/* `winnow optuna` notes the hashes of its script's modules, and the {text} of small
- * files that it has read, in the directory that ends its command. Trials run a stored
- * copy of the script itself. */
-static void
-compare_modules(struct stored *stored, const struct version *version, const char *dir)
+/* Release 0.5.0 and earlier list only the hashes of modules. */
+static json_t *read_input_list(const char *dir)
 {
-    AUTO_FREE char *list = fsx_path_join(dir, "modules.json");
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(JSON_BYTES_MAX);
-    AUTO_JSON json_t *modules = NULL;
+    AUTO_FREE char *inputs = fsx_path_join(dir, OPTUNA_INPUT_LIST);
+    AUTO_FREE char *modules = fsx_path_join(dir, "modules.json");
+    return json_load_file(fsx_exists(inputs) ? inputs : modules, 0, NULL);
+}
+
+/* For the files that an Optuna script has loaded. Trials run a stored copy of the
+ * script itself. Returns whether the text of each changed file is stored. */
+static bool
+compare_inputs(struct stored *stored, const struct version *version, const char *dir)
+{
+    AUTO_JSON json_t *inputs = read_input_list(dir);
     const char *name = NULL;
-    const json_t *known = NULL;
-    if (fsx_read_file(list, &text, NULL) != ERR_OK
-        || json_parse(text.ptr, text.len, &modules, NULL) != ERR_OK) {
-        return;
-    }
-    json_object_foreach(modules, name, known)
+    const json_t *input = NULL;
+    bool are_stored = true;
+    json_object_foreach(inputs, name, input)
     {
         AUTO_FREE char *path = fsx_path_join(version->root, name);
-        if (differs_from(path, known)) {
+        const json_t *loaded =
+            json_is_string(input) ? input : json_object_get(input, "loaded");
+        bool is_module =
+            json_is_string(loaded) && file_role_of(name, false) == ROLE_CODE;
+        if ((is_module || !stored->only_command) && differs_from(path, loaded)) {
             add_change(stored, version, name);
+            are_stored &= json_is_object(loaded);
         }
     }
+    return are_stored;
 }
 
 static void compare(struct stored *stored, const struct version *version)
@@ -295,7 +306,7 @@ static void compare(struct stored *stored, const struct version *version)
     bool has_manifest =
         !stored->only_command && version->package != NULL
         && manifest_read_package(version->package, &manifest, &err) == ERR_OK;
-    stored->lacks_files |=
+    bool lacks_files =
         !has_manifest
         || (fsx_exists(ignore_file) && manifest.left_out.entries.len == 0);
     if (has_manifest) {
@@ -312,11 +323,12 @@ static void compare(struct stored *stored, const struct version *version)
             const char *word = text_or(command->items[i]->text, "");
             compare_words(stored, version, word);
             if (strcmp(word, OPTUNA_RUNNER) == 0) {
-                compare_modules(stored, version,
-                                text_or(command->items[command->len - 1]->text, ""));
+                const char *dir = text_or(command->items[command->len - 1]->text, "");
+                lacks_files = !compare_inputs(stored, version, dir);
             }
         }
     }
+    stored->lacks_files |= lacks_files;
 }
 
 static char *list_changes(const char *home,

@@ -60,7 +60,7 @@ class _Reads:
 READS = _Reads()
 
 
-def _may_be_data(path: str, relative: str) -> bool:
+def may_be_data(path: str, relative: str) -> bool:
     """Hidden directories hold the settings and caches of tools."""
     return not (path.startswith(_SYSTEM) or path.endswith((".py", ".pyc")) or any(
         part.startswith(".") and part != ".." for part in relative.split(os.sep)))
@@ -78,7 +78,7 @@ def opened_files() -> Iterator[list[str]]:
     finally:
         del READS.watchers[id(found)]
         found += [relative for path in sorted(paths)
-                  if _may_be_data(path, relative := os.path.relpath(path, directory))][:FILES_MAX]
+                  if may_be_data(path, relative := os.path.relpath(path, directory))][:FILES_MAX]
 
 
 def modified_time(path: str) -> float | None:
@@ -116,7 +116,7 @@ class DataFiles:
         self._since = since
         self._directory = os.getcwd()
         self._unseen = sorted(name for name in named if modified_time(name) is not None
-                              and _may_be_data(os.path.abspath(name), os.path.relpath(name)))
+                              and may_be_data(os.path.abspath(name), os.path.relpath(name)))
         self._times = {path: modified_time(path) for path in self.digests}
 
     @property

@@ -1,27 +1,33 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tells agents and commands which files a sweep's results depend on. By themselves they see only
+"""Records for agents and commands which files a sweep's results depend on. Otherwise they see only
 the directory, where a rewritten model looks like an edited config, and where an edit may come
 after the script has loaded a file."""
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import hashlib
 import importlib.machinery
 import io
 import json
 import os
+import shutil
 import sys
+import tempfile
 from collections.abc import Iterable
 from typing import Any
 
-from winnow._data_files import READS
+from winnow._data_files import READS, may_be_data
 from winnow.optuna_runner.script import is_user_file
-from winnow.optuna_runner.script_files import OpenFiles, wrap_function
+from winnow.optuna_runner.script_files import OpenFiles, installed_files, wrap_function
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file
 
+INPUT_LIST = "inputs.json"  # Its format is in agent/prepare/code_use.h.
 TEXT_BYTES_MAX = 1 << 16
 # For each extension, so that a dataset is not read twice, and leaves room for the config.
 FILES_MAX = 50
+# The names of file_is_private (package/ignored_data.c) that are not hidden.
+_PRIVATE = "*.env *.pem *.key id_rsa id_ed25519 *secret* *credentials* kaggle.json".split()
 
 
 def _read_text(path: str) -> str | None:
@@ -30,6 +36,15 @@ def _read_text(path: str) -> str | None:
             with io.FileIO(path) as file:
                 return None if b"\0" in (data := file.readall()) else data.decode()
     return None
+
+
+def _is_private(name: str) -> bool:
+    return any(fnmatch.fnmatch(os.path.basename(name), pattern) for pattern in _PRIVATE)
+
+
+def _text_version(name: str, text: str) -> str | dict[str, str]:
+    """Only the project's own files are copied into the home."""
+    return hashlib.sha256(text.encode()).hexdigest() if name.startswith("../") else {"text": text}
 
 
 def observe_reads(files: OpenFiles) -> None:
@@ -58,7 +73,7 @@ class LoadedFiles:
         self._directory = directory
         self.script = {self.relative(script): hashlib.sha256(source).hexdigest()}
         self.modules: dict[str, str | None] = {}
-        self.texts: dict[str, str] = {}
+        self.texts: dict[str, str | dict[str, str]] = {}  # Their versions.
         self.named: set[str] = set()  # By objectives.
         self.written: set[str] = set()  # Those of `texts` and `named` that are outputs after all.
         self.is_in_call = False
@@ -72,12 +87,12 @@ class LoadedFiles:
         if len(seen) >= FILES_MAX:
             return
         name = self.relative(path)
-        # Hidden files such as `.env` may have secrets.
-        if name in seen or "/." in f"/{name}" or "-packages/" in name or name.endswith(".py"):
+        if name in seen or "-packages/" in name or _is_private(name) or not may_be_data(
+                os.path.abspath(os.fsdecode(path)), name):
             return
         seen.add(name)
         if (text := _read_text(path)) is not None:
-            self.texts[name] = text
+            self.texts[name] = _text_version(name, text)
 
     def note_write(self, path: Any) -> None:
         if (name := self.relative(path)) in self.texts or name in self.named:
@@ -138,30 +153,54 @@ class SweepInputs:
             self._loaded.note_write(path)
         self.save()
 
-    def _uses(self) -> dict[str, Any]:
-        """For agent/trial_code.c."""
-        uses: dict[str, Any] = {name: {"loaded": version} if self._loads_once else {}
-                                for name, version in self._versions().items()}
-        uses.update({name: {"is_output": self._has_result and name in self._unopened}
-                     for name in self._named})
-        uses.update({name: {} for name in self._read.values()})
-        uses.update({name: {"is_output": True} for name in self._loaded.written})
-        uses.update({name: {"stored": digest} for name, digest in self._loaded.script.items()})
-        return uses
-
     def _versions(self) -> dict[str, Any]:
-        """For client/project/project_changes.c, which ignores the layout of config files."""
         loaded, hashes = self._loaded, self._run.modules
-        names = {*self._setup, *self._read.values()} & (loaded.texts.keys() - loaded.written)
-        versions: dict[str, Any] = {name: {"text": loaded.texts[name]} for name in sorted(names)}
+        names = {*self._setup, *self._read.values()} & loaded.texts.keys()
+        versions: dict[str, Any] = {name: loaded.texts[name] for name in sorted(names)}
         versions.update({name: loaded.modules.get(name, hashes[path])
                          for path, name in self._modules.items()})
         return versions
 
+    def _uses(self) -> dict[str, Any]:
+        versions, read = self._versions(), set(self._read.values())
+        unread = self._unopened - read if self._has_result else set()
+        uses = {name: {"loaded": versions.get(name), "is_output": name in unread,
+                       "is_reread": name in read or name in self._named or not self._loads_once}
+                for name in (*versions, *self._named, *read)}
+        uses.update({name: {"is_output": True} for name in self._loaded.written})
+        uses.update({name: {"stored": digest} for name, digest in self._loaded.script.items()})
+        return uses
+
     def save(self) -> None:
         for path in self._run.modules.keys() - self._modules:
             self._modules[path] = self._loaded.relative(path)
-        for name, value in ("inputs.json", self._uses()), ("modules.json", self._versions()):
-            if self._saved.get(name) != value:
-                self._saved[name] = value
-                write_file(self._files.path(name), json.dumps(value).encode())
+        if (uses := self._uses()) != self._saved:
+            self._saved = uses
+            write_file(self._files.path(INPUT_LIST), json.dumps(uses).encode())
+
+
+def _restore_text(name: str, text: str) -> None:
+    """Python gets it by any path, and other programs in the trial's copy of the directory."""
+    copy = os.environ.get("WINNOW_COPY")
+    original = os.path.join(os.environ.get("WINNOW_ORIGINAL", "."), name)
+    if not os.path.isfile(original) or _read_text(original) == text:
+        return
+    with tempfile.NamedTemporaryFile(dir=os.environ["WINNOW_TMP"], delete=False) as stored:
+        stored.write(text.encode())
+    shutil.copymode(original, stored.name)
+    installed_files().substitute(original, stored.name)
+    # Its directory may be a link to the user's own, and so may the file.
+    if copy and os.path.lexists(path := os.path.join(os.path.realpath(copy), name)) and (
+            os.path.realpath(os.path.dirname(path)) == os.path.dirname(path)):
+        os.unlink(path)
+        shutil.copy(stored.name, path)
+
+
+def restore_texts(files: SweepDirectory) -> None:
+    """Lets a repeat of `winnow confirm` read the files as the script had loaded them."""
+    if not os.environ.get("WINNOW_STORED_INPUTS"):
+        return
+    with open(files.path(INPUT_LIST), encoding="ascii") as file:
+        for name, use in json.load(file).items():
+            if isinstance(use.get("loaded"), dict):
+                _restore_text(name, use["loaded"]["text"])

@@ -17,6 +17,7 @@ from typing import Any, NoReturn
 from winnow import _fork
 from winnow.optuna_runner import agent, seeds, variables
 from winnow.optuna_runner.codec import Codec, encode_result
+from winnow.optuna_runner.inputs import restore_texts
 from winnow.optuna_runner.mlflow_runs import RunReplay
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, after_import, optimize_arguments,
                                          replace_function, run_script, user_traceback)
@@ -96,6 +97,7 @@ class Replay:
             _fork.before_fork()
             agent.ENVIRONMENT.update(self._launcher.fork_after_setup())
         self._pid = os.getpid()
+        restore_texts(self.files)  # Each trial has its own copy of the directory.
         digests.update(variables.digests(
             {name: os.environ.get(name[1:]) for name in digests if name.startswith("$")}))
 
@@ -163,6 +165,7 @@ class Replay:
         agent.exit_now(1)
 
     def run(self) -> NoReturn:
+        restore_texts(self.files)
         seeds.seed_libraries(self.job["seed"])
         self._script_files.protect(os.environ["WINNOW_TMP"],
                                    self.job["host"] == os.uname().nodename)

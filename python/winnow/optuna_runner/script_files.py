@@ -21,6 +21,7 @@ from typing import Any
 from winnow.optuna_runner.script import after_import
 
 _LOCAL_DIRECTORIES = ("/tmp", "/var/tmp", "/dev/shm")
+_OPENER_POSITION = 6  # among the arguments of `open` after the mode
 _os_open = os.open
 
 
@@ -121,7 +122,8 @@ class ProtectedFiles(OpenFiles):
         self.exempt: tuple[str, ...] = ()  # Directories whose files are always real.
         self.copies: dict[str, str] = {}  # The private files, by the paths that they stand for.
         self._redirected: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()
-        self._unshared: list[tuple[str, int, tuple[int, int]]] = []
+        self._unshared: list[tuple[str, int, tuple[int, ...]]] = []
+        self._substitutes: dict[tuple[int, ...], str] = {}
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
         self.written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
@@ -209,12 +211,21 @@ class ProtectedFiles(OpenFiles):
         self.copies[path] = copy
         return copy
 
+    def substitute(self, path: str, other: str) -> None:
+        """Reading `path` gives the content of `other`, until something changes that file."""
+        self._substitutes[_version(path)] = other
+
+    def _open_substitute(self, path: Any, flags: int) -> int:
+        return _os_open(self._substitutes.get(_version(path), path), flags)
+
     def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         self._track(file, mode)
         writes = bool(mode.strip("rbt"))
         path = self._path(file, kwargs) if writes or self.copies else None
         target = path and (self._target(path, mode) if writes else self.copies.get(path))
         if not path or not target:
+            if self._substitutes and not writes and len(args) < _OPENER_POSITION:
+                kwargs.setdefault("opener", self._open_substitute)
             return super()._open(original, file, mode, *args, **kwargs)
         kwargs["opener"] = lambda _, flags: _os_open(target, flags, 0o600)
         opened = super()._open(original, file, mode, *args, **kwargs)
@@ -313,6 +324,6 @@ def installed_files() -> ProtectedFiles:
     return files
 
 
-def _version(descriptor: int) -> tuple[int, int]:
-    status = os.fstat(descriptor)
-    return status.st_size, status.st_mtime_ns
+def _version(file: int | str) -> tuple[int, ...]:
+    status = os.stat(file)
+    return status.st_dev, status.st_ino, status.st_size, status.st_mtime_ns

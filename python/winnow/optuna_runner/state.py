@@ -4,8 +4,8 @@
     HOME/optuna/KEY/          one script with its arguments and working directory
         run.json              the unfinished run, if there is one
         RUN/HASH              the trials of a study at some moment
-        RUN/SWEEP/            job, sweep.yaml, history.json, modules.json, inputs.json, results, the
-                              study's latest attributes, the snapshot of its call, and marker files
+        RUN/SWEEP/            job, sweep.yaml, history.json, inputs.json, results, the study's
+                              latest attributes, the snapshot of its call, and marker files
             directories/N     the directories that trial N has made
             appends-RUN_ID    what an unfinished trial has appended to files
             appends-script    the same for the script after an interruption

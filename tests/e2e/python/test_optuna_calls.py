@@ -189,8 +189,8 @@ def only_inputs_are_part_of_the_code(lab):
     assert "changed" not in errors and errors.count("replaced or removed your file") == 1, errors
     for name in "early.json", "late.json":
         lab.write(name, "1")
-    assert "('early.json', 'late.json')" in lab.winnow(*confirm, "3", status=1).err
-    errors = lab.winnow(*confirm, "3", "--current").err
+    assert "('early.json', 'late.json')" in lab.winnow(*confirm, "3").err
+    errors = lab.winnow(*confirm, "4", "--current").err
     _, warning = errors.split("changed between runs (")
     equal(sorted(warning.partition(")")[0].split(", ")), ["'early.json'", "'late.json'"])
 
@@ -212,7 +212,7 @@ def files_count_as_they_were_loaded(lab):
             os.system("cp .kept/* .")
         """, slots=slots)
         assert "changed" not in result.err and "could not get" not in result.err, result
-        assert "('c.json', 'net.py')" in lab.winnow("confirm", "last", status=1).err
+        assert "('net.py')" in lab.winnow("confirm", "last", status=1).err
     lab.winnow("confirm", "last", "--current", "-k", "1", "--repeats", "2", "--http", "none")
     warning = lab.json("show")["warnings"]["code_change"]
     assert "'c.json'" in warning and "'net.py'" in warning, warning

@@ -1,0 +1,73 @@
+# SPDX-License-Identifier: Apache-2.0
+"""`winnow confirm` after the files of an Optuna script were edited."""
+import importlib.util
+import json
+import sys
+from pathlib import Path
+
+from lab import equal, main, repo
+
+sys.path.insert(0, repo("tests", "peers"))
+from optuna_runner import OWN_PROCESSES, PYTHON, run  # noqa: E402
+
+CONFIRM = "confirm", "last", "--http", "none", "--slots", "1", "--repeats"
+
+
+def repeats_read_the_stored_text(lab):
+    """Each digit of the value comes from another way to read a file."""
+    names = "setup.json", "conf/late.txt", "absolute.yaml"
+    for options in (), OWN_PROCESSES:
+        for name in names:
+            lab.write(name, "1")
+        run(lab, f"""
+            import subprocess
+            early = open("setup.json").read()
+            def objective(trial):
+                trial.suggest_float("x", 0, 1)
+                return int(early + open("conf/late.txt").read()
+                           + open({lab.path("absolute.yaml")!r}).read()
+                           + subprocess.getoutput("cat setup.json"))
+            optuna.create_study().optimize(objective, n_trials=1)
+        """, *options, slots=1)
+        for name in names:
+            lab.write(name, "2")
+        errors = lab.winnow(*CONFIRM, "3").err
+        assert "stored files" in errors and "between runs" not in errors, errors
+        equal(lab.json("best")["value"], 1111)
+        equal([lab.lines(name) for name in names], [["2"]] * 3)
+        assert "between runs" in lab.winnow(*CONFIRM, "4", "--current").err
+        equal(round(lab.json("best")["value"] * 5), 4 * 1111 + 2222)
+
+
+def private_and_outside_files_are_not_stored(lab):
+    names = "outside.json", "work/credentials.json", "work/.env"
+    for name in names:
+        lab.write(name, '{"password":  "swordfish"}')
+    lab.write("work/tune.py", """import optuna
+for name in "../outside.json", "credentials.json", ".env": open(name).close()
+optuna.create_study().optimize(lambda trial: trial.suggest_float("x", 0, 1), n_trials=1)
+""")
+    equal(lab.start("optuna", "--http", "none", PYTHON, "tune.py",
+                    within=("env", "-C", lab.path("work"))).wait(), 0)
+    inputs, = Path(lab.folder).rglob("inputs.json")
+    assert "swordfish" not in inputs.read_text()
+    assert "changed" not in lab.winnow(*CONFIRM, "2").err
+    for name in names:
+        lab.write(name, "{}")
+    assert "('../outside.json'), and later runs use" in lab.winnow(*CONFIRM, "3").err
+
+
+def the_module_list_of_earlier_releases_counts(lab):
+    lab.write("net.py", "")
+    run(lab, "optuna.create_study().optimize(lambda trial: 0, n_trials=1)", slots=1)
+    inputs, = Path(lab.folder).rglob("inputs.json")
+    inputs.unlink()
+    inputs.with_name("modules.json").write_text(json.dumps({"net.py": "0" * 64}))
+    assert "('net.py')" in lab.winnow(*CONFIRM, "2", status=1).err
+
+
+if importlib.util.find_spec("optuna") is None:
+    print("skipped: python3-optuna is not installed")
+else:
+    main(repeats_read_the_stored_text, private_and_outside_files_are_not_stored,
+         the_module_list_of_earlier_releases_counts)
