@@ -257,7 +257,7 @@ static enum err_code ask(const struct opts *opts,
     if (look_query(look, question->verb, question->args, &answer, err) != ERR_OK) {
         return err->code;
     }
-    best_ref_warn_of_study(look, json_text(question->args, "ref"), output_say);
+    best_ref_warn(look, json_text(question->args, "ref"), output_say);
     if (json_is_array(answer)) {
         output_rows(answer, question->columns, question->columns_len, format,
                     output_width(), out);

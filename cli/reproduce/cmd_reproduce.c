@@ -93,7 +93,7 @@ static enum err_code find(struct reproduction *repro, const char *ref, struct er
         || look_ask(look, "show", "ref", ref, &repro->trial, err) != ERR_OK) {
         return err->code;
     }
-    best_ref_warn_of_study(look, ref, output_say);
+    best_ref_warn(look, ref, output_say);
     const json_t *first = json_object_get(repro->trial, "stand_in");
     if (first != NULL) {
         AUTO_JSON json_t *trial = repro->trial;

@@ -75,20 +75,36 @@ static char *parent_of_best(const char *ref)
                : NULL;
 }
 
-void sweep_warn_of_study(struct look *look, const char *sweep, warn_fn *warn)
+static void warn_of_study(const json_t *subject, warn_fn *warn)
 {
-    AUTO_JSON json_t *subject = NULL;
-    if (look_ask(look, "subject", "sweep", sweep, &subject, NULL) == ERR_OK
-        && json_str(subject, "study_note") != NULL) {
+    if (json_str(subject, "study_note") != NULL) {
         warn("%s", json_text(subject, "study_note"));
     }
 }
 
-void best_ref_warn_of_study(struct look *look, const char *ref, warn_fn *warn)
+void sweep_warn_of_study(struct look *look, const char *sweep, warn_fn *warn)
+{
+    AUTO_JSON json_t *subject = NULL;
+    if (look_ask(look, "subject", "sweep", sweep, &subject, NULL) == ERR_OK) {
+        warn_of_study(subject, warn);
+    }
+}
+
+void best_ref_warn(struct look *look, const char *ref, warn_fn *warn)
 {
     AUTO_FREE char *sweep = parent_of_best(ref);
-    if (sweep != NULL) {
-        sweep_warn_of_study(look, sweep, warn);
+    AUTO_JSON json_t *subject = NULL;
+    if (sweep == NULL
+        || look_ask(look, "subject", "sweep", sweep, &subject, NULL) != ERR_OK) {
+        return;
+    }
+    warn_of_study(subject, warn);
+    long long front_size = json_int(subject, "front_size");
+    if (front_size > 1) {
+        warn(
+            "%s is the best trial in the first objective only; `winnow best` lists all "
+            "%lld trials of the Pareto front",
+            ref, front_size);
     }
 }
 
@@ -100,7 +116,7 @@ enum err_code sweep_list_runs(
     if (json_str(json_array_get(cells, 0), "name") == NULL) {
         *out = sweep_list(look, ref);
         use_stand_ins(look, *out, head != NULL, warn);
-        best_ref_warn_of_study(look, ref, warn);
+        best_ref_warn(look, ref, warn);
         return ERR_OK;
     }
     *out = json_array();

@@ -22,8 +22,9 @@ enum err_code sweep_list_runs(struct look *look,
 /* Warns if the sweep continues an Optuna study whose best trial may be an earlier one.
  */
 void sweep_warn_of_study(struct look *look, const char *sweep, warn_fn *warn);
-/* The same for SWEEP/best. Does nothing for other references. */
-void best_ref_warn_of_study(struct look *look, const char *ref, warn_fn *warn);
+/* The same for SWEEP/best, and also if that is one of several trials on a Pareto front.
+ * Does nothing for other references. */
+void best_ref_warn(struct look *look, const char *ref, warn_fn *warn);
 /* Appends the rows that were read from one item, with its name in `cell`. */
 void sweep_list_add_rows(const json_t *item, const json_t *own, json_t *rows);
 

@@ -60,7 +60,7 @@ find_run(const struct model_add *add, const char *run, json_t **out, struct err 
                        run, run, is_here ? ", or the directory, as ./" : "",
                        is_here ? run : "");
     }
-    best_ref_warn_of_study(add->look, run, add->where->warn);
+    best_ref_warn(add->look, run, add->where->warn);
     *out = json_incref(found);
     return ERR_OK;
 }

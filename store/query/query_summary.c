@@ -34,6 +34,9 @@ static void put_subject(struct subject *subject, bool params, json_t *result)
     json_put(result, "notes", subject_notes(subject, params));
     subject_put_best_mean(subject, result);
     subject_put_study_note(subject, result);
+    if (subject->ranking != NULL && subject->ranking->spec->more_len > 0) {
+        json_put_i64(result, "front_size", (int64_t)subject->ranking->pareto_len);
+    }
 }
 
 static void put_best(const struct subject *subject, json_t *result)

@@ -165,6 +165,9 @@ def dropped_files_of_the_front_are_named(lab):
             optuna.create_study(directions=["minimize"] * 2).optimize(objective, n_trials=4)
         """, "--set", "keep_files=true", "--set", f"keep_files.best={best}")
         equal("of the 4 trials on the Pareto front" in result.err, best == 2, result)
+    for verb in "show", "artifacts", "logs":
+        equal(lab.winnow(verb, "last/best").err.count("all 4 trials of the Pareto front"), 1, verb)
+        assert "Pareto" not in lab.winnow(verb, "last/0").err
 
 
 def only_inputs_are_part_of_the_code(lab):
