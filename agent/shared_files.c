@@ -313,8 +313,8 @@ void shared_files_check_copy(struct trial *trial)
     if (read_note(trial, REPLACED_NOTE, real)) {
         AUTO_FREE char *text = mem_printf(
             "a trial replaced or removed your file '%s', which is outside its working "
-            "copy; the earlier content of such files is kept below '%s" REPLACED_DIR
-            "%s'",
+            "copy; the earlier content of this and any other such file is kept "
+            "below '%s" REPLACED_DIR "%s'",
             show_path(real).text, work_copy_original(trial->project),
             trial->sweep->sweep_id);
         trial_set_tag(trial, TAG_FILES_REPLACED, text);

@@ -2,6 +2,7 @@
 """Runs the script as the driver, and records what its trials must replay."""
 from __future__ import annotations
 
+import collections
 import contextlib
 import copy
 import functools
@@ -80,6 +81,7 @@ class Driver:
         self._raised: BaseException | None = None  # By the last call of optimize.
         self._depth = 0
         self._warned: set[str] = set()
+        self.warned_names: dict[str, set[str]] = collections.defaultdict(set)
         self._pid = os.getpid()
 
     def warn_once(self, kind: str, message: str) -> None:

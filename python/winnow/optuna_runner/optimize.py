@@ -32,6 +32,7 @@ from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, noti
 from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, all_trials, read_pickle,
                                         user_modules, write_file)
 from winnow.optuna_runner.study_writer import StudyWriter, blank_trial, next_trial_id
+from winnow.optuna_runner.trial_warnings import TrialWarnings
 
 if TYPE_CHECKING:
     from winnow.optuna_runner.driver import Driver
@@ -39,37 +40,8 @@ if TYPE_CHECKING:
 # Where the job's files are in a packaged project, which excludes the home.
 PACKAGED_DIRECTORY = ".winnow-optuna"
 ARTIFACT_WAIT_S = 600.0
-# The share of the time that may be spent looking for variables that callbacks change.
-CHECK_SHARE_MAX = 0.05
 
 _logger = optuna.logging.get_logger("optuna.study._optimize")
-
-_WARNINGS = {
-    "inputs": "the value of {} differs between the script and trial {}. Code before optimize runs "
-              "again for trials, without callbacks, and must give the same values: seed it, and "
-              "pass what varies, such as a timestamp, as an argument of the script",
-    "writes": "the objective writes to {}, which the script opened before optimize, so trial {} "
-              "has only a private copy. Open the file in the objective",
-    "callbacks": "a callback changed {} after trial {}, but trials run in their own processes, so "
-                 "the objective does not see that. Pass values with study.set_user_attr",
-    "replaced": "a callback replaced {} after trial {}, which has no effect until the next call "
-                "of optimize. Call study.stop, and then optimize again",
-    "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
-             "see old values. Use --slots 1 on this machine",
-    "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
-               "not see that. Use {for_driver}, or trial.set_user_attr for results",
-    "overwritten": "{} was overwritten by trial {}; put trial.number in its name, or pass "
-                   "--slots 1",
-    "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
-              "same time may get each other's results. Put trial.number in the name, or use "
-              "--slots 1",
-    "appended": "{} may have some entries twice, because trial {} was interrupted and ran again",
-    "files": "{} changed while the study was running, and trial {} uses the new version",
-    "constraint": "a library calls {} in trial {}, so only the study knows that constraint, and "
-                  "winnow's sampler and best trial ignore it. Call it in the objective",
-    "history": "the objective reads {}, but trial {} could not get all results of this call of "
-               "optimize. Use a callback instead",
-}
 
 
 @dataclasses.dataclass
@@ -108,8 +80,7 @@ class OptimizeCall:
         self._latest: _Sweep | None = None
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
-        self._checking_s = 0.0
-        self._used_files: dict[str, set[str]] = {"shared": set(), "overwritten": set()}
+        self._warnings = TrialWarnings(driver, study, arguments["func"], self._call)
         self._place = Place.REPLAY
         self._keeps_generators = False
 
@@ -572,22 +543,23 @@ class OptimizeCall:
         files, reference = sweep.files, f"{sweep.files.name}/{entry['index']}"
         result, trial = self._store(entry, sweep), sweep.writer.get(entry["index"])
         self._deferred += map(self._codec.unpack_trial, result.get("added", []))
-        self._log(trial, result, reference)
+        self._log(trial, result)
+        self._warnings.check_result(trial, result, self._codec.lost, reference)
         self._call.note_reads(result.get("opened", []))
         if self._options.shares_directory:
             self._check_modules(result.get("modules", {}), reference)
         self._driver.inputs[files.name].add_trial(self._call.data_files, result)
-        self._check_files("shared", result.get("read_back", []), reference)
-        self._check_files("overwritten", result.get("written", []), reference)
+        if not self._is_sequential:
+            self._warnings.check_shared_files(result, reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):
-            self._warn("constraint", ["set_constraint"], reference)
+            self._warnings.warn("constraint", ["set_constraint"], reference)
         if self._callbacks and self.error is None:
-            with self._watching_changes(reference):
+            with self._warnings.watching_callbacks(self._place is Place.DRIVER, reference):
                 self._call_back(trial)
         if self._is_in_memory or self._place is not Place.DRIVER:
             self._share_attrs(files)
         if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential:
-            self._warn("attrs", ["study.user_attrs"], reference)
+            self._warnings.warn("attrs", ["study.user_attrs"], reference)
         self._save(is_last=self._process is not None and self._process.interrupted)
         self._progress.update(time.monotonic() - self._started, self._study)
 
@@ -597,43 +569,14 @@ class OptimizeCall:
         if hashes.keys() - known:
             self._run.note_modules(hashes)
             self._run.save()
-        self._warn("files", [path for path in hashes if hashes[path] != known[path]], reference)
-
-    def _check_files(self, kind: str, paths: list[str], reference: str) -> None:
-        if not self._is_sequential:
-            self._warn(kind, [os.path.relpath(path) for path in paths
-                              if path in self._used_files[kind]], reference)
-        self._used_files[kind].update(paths)
+        changed = [path for path in hashes if hashes[path] != known[path]]
+        self._warnings.warn("files", changed, reference)
 
     def _share_attrs(self, files: SweepDirectory) -> None:
         attrs = self._codec.pack_study(self._study)
         if attrs != self._attrs:
             self._attrs, self._attrs_changed = attrs, True
             write_file(files.path("study"), pickle.dumps(attrs, codec.PROTOCOL))
-
-    def _digests(self) -> dict[str, str]:
-        start = time.monotonic()
-        digests = variables.digests(variables.variables(self._arguments["func"]))
-        self._checking_s += time.monotonic() - start
-        return digests
-
-    @contextlib.contextmanager
-    def _watching_changes(self, reference: str) -> Iterator[None]:
-        """Warns of changes that do not reach the trials."""
-        parts = {name: getattr(self._study, name) for name in ("sampler", "pruner")}
-        checks = self._checking_s <= CHECK_SHARE_MAX * (time.monotonic() - self._started)
-        before = self._digests() if checks and self._place is not Place.DRIVER else None
-        yield
-        if before is not None:
-            self._warn("callbacks", variables.differences(before, self._digests()), reference)
-        self._warn("replaced", [f"study.{name}" for name, part in parts.items()
-                                if getattr(self._study, name) is not part], reference)
-
-    def _warn(self, kind: str, names: list[str], reference: str) -> None:
-        if names:
-            subject = names if kind == "appended" else self._signature["site"]
-            self._driver.warn_once(f"{kind} {subject}", _WARNINGS[kind].format(
-                quoted(names), reference, for_driver=self._options.for_driver))
 
     def _call_back(self, trial: Any) -> None:
         try:
@@ -648,8 +591,8 @@ class OptimizeCall:
                 raise
             self.error = error
 
-    def _log(self, trial: Any, result: dict[str, Any], reference: str) -> None:
-        """Prints Optuna's usual lines, and winnow's warnings."""
+    def _log(self, trial: Any, result: dict[str, Any]) -> None:
+        """Prints Optuna's usual lines."""
         if sys.stderr.isatty() and not self._options.quiet:
             sys.stderr.write("\r\x1b[K")  # The progress line of `winnow run`.
         if trial.state == TrialState.COMPLETE and "values" in (
@@ -664,13 +607,3 @@ class OptimizeCall:
             details = result.get("traceback", "") if is_unseen else ""
             _logger.warning(f"Trial {trial.number} failed with parameters: {trial.params} because "
                             f"of the following error: {result['message']}.\n{details}".rstrip())
-        warn_once = self._driver.warn_once
-        for kind, names in result.get("warnings", {}).items():
-            self._warn(kind, names, reference)
-        if self._codec.lost:
-            warn_once("lost", f"{self._codec.lost[0][:80]} cannot be pickled, so the study has "
-                      "this string instead; define it outside the objective")
-        for name in "number", *{"_trial_id"} & self._call.words:
-            if result.get(name, real := getattr(trial, name)) != real:
-                warn_once(name, f"trial.{name} was {result[name]} in the objective, but is {real} "
-                          "in the storage, to which other trials were added")

@@ -13,6 +13,7 @@ import types
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+QUOTED_MAX = 5
 PACKAGE_DIR = os.path.dirname(os.path.abspath(__file__))
 # The functions of optuna.study that use a storage. Trials get the driver's results.
 STORAGE_FUNCTIONS = ("create_study", "load_study", "delete_study", "copy_study",
@@ -168,4 +169,5 @@ def optimize_arguments(optimize: Any, study: Any, args: tuple[Any, ...],
 
 
 def quoted(names: list[str]) -> str:
-    return ", ".join(f"'{name}'" for name in names[:5]) + (", ..." if len(names) > 5 else "")
+    rest = f" and {len(names) - QUOTED_MAX} more" if len(names) > QUOTED_MAX else ""
+    return ", ".join(f"'{name}'" for name in names[:QUOTED_MAX]) + rest

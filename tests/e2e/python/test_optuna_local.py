@@ -202,6 +202,17 @@ def killed_driver_resumes(lab):
     equal(lab.lines("variables"), ["[0, 1, 2, 0, 1, 2]"])
 
 
+def each_overwritten_file_is_named(lab):
+    errors = run(lab, """
+        def objective(trial):
+            for name in ["last.pt", "best.pt"][:1 + trial.number // 4]: open(name, "w").close()
+            return trial.suggest_float("x", 0, 1)
+        optuna.create_study().optimize(objective, n_trials=8)
+    """, slots=2).err
+    equal([errors.count(f"'{name}.pt' was overwritten by trial") for name in ("last", "best")],
+          [1, 1], errors)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -209,4 +220,4 @@ else:
          crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
-         optuna_runner.pruning, optuna_runner.interrupt)
+         optuna_runner.pruning, optuna_runner.interrupt, each_overwritten_file_is_named)
