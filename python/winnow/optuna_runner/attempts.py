@@ -11,6 +11,7 @@ import io
 import json
 import logging
 import os
+import resource
 import weakref
 import zlib
 from collections.abc import Iterator
@@ -104,8 +105,10 @@ class Appends:
         self._first_modes: dict[str, str] = {}
         self._observed: weakref.WeakSet[Any] = weakref.WeakSet()
         self._delayed = _delayed_logs()
+        self._is_rerun = os.path.exists(journal)
+        self._reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
         for entry in _read_journal(journal):
-            with contextlib.suppress(ValueError):  # A full disk may have cut it short.
+            with contextlib.suppress(ValueError):  # It is empty, or a full disk cut it short.
                 addition = _Addition(**json.loads(entry))
                 self._earlier[addition.path] = addition
 
@@ -168,6 +171,7 @@ class Appends:
 
     @contextlib.contextmanager
     def recording(self, files: OpenFiles) -> Iterator[None]:
+        _add_to_journal(self._journal, b"")
         files.observers["appends"] = self._on_open
         for file in filter(is_log, files.flush()):
             self._observe(file)
@@ -178,6 +182,10 @@ class Appends:
             del files.observers["appends"]
             for raw in list(self._observed):
                 del raw.write
+
+    def may_have_unseen_repeats(self) -> bool:
+        """Subprocesses open their files themselves."""
+        return self._is_rerun and resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
 
     def finish(self) -> list[str]:
         """No further attempt follows. Returns the files in which this one's additions come after

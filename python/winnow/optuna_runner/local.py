@@ -108,7 +108,7 @@ def _watching_interrupts(sweep: SweepDriver,
     finally:
         if is_affected:
             notify("the trial has used subprocesses, which Ctrl-C may have killed, so it stops now "
-                   "and runs again when you resume. What they have written to files stays")
+                   "and runs again when you resume")
         if signal.getsignal(signal.SIGINT) is handle:
             signal.signal(signal.SIGINT, previous)
 
@@ -181,7 +181,8 @@ class LocalTrials:
             with appends.recording(self._driver.open_files):
                 result, ended = objective.call(study, trial_id, self._arguments, job, self._codec,
                                                check)
-        return {**result, "warnings": {"appended": appends.finish()}}, ended
+        return {**result, "warnings": {"appended": appends.finish()},
+                "reran_subprocesses": appends.may_have_unseen_repeats()}, ended
 
     def _call(self, trial: server.DelegatedTrial, entry: dict[str, Any],
               sweep: SweepDriver) -> int:

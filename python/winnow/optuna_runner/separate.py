@@ -103,6 +103,7 @@ class SeparateTrials:
         if result["stop"]:
             files.mark("stop")
         result.update(warnings={**self._warnings(), "appended": appends.finish()},
+                      reran_subprocesses=appends.may_have_unseen_repeats(),
                       read_back=sorted(tracked.read_back)[:FILES_MAX],
                       modules={path: digest for path, digest in result["modules"].items()
                                if path not in tracked.written})

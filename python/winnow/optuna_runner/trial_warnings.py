@@ -71,6 +71,9 @@ class TrialWarnings:
         warn_once = self._driver.warn_once
         for kind, names in result.get("warnings", {}).items():
             self.warn(kind, names, reference)
+        if result.get("reran_subprocesses"):
+            notify(f"trial {reference} was interrupted and ran again; if its subprocesses append "
+                   "to files, those also have the entries of the interrupted attempt")
         if unpickled:
             warn_once("lost", f"{unpickled[0][:80]} cannot be pickled, so the study has "
                       "this string instead; define it outside the objective")

@@ -392,6 +392,20 @@ def delayed_records_are_not_removed(lab):
     equal(lab.lines("work/log")[:2], ["0", "1"])
 
 
+def a_rerun_of_subprocesses_is_reported(lab):
+    for name, call in ("shell", "os.system('echo >>log')"), ("plain", "pass"):
+        write(lab, f"""
+            def objective(trial):
+                {call}
+                if trial.number == 1: interrupt({name!r}, 9)
+                return 0
+            optuna.create_study().optimize(objective, n_trials=3)
+        """)
+        errors = tune(lab, status=-9)[2] + tune(lab)[2]
+        equal(errors.count("subprocesses"), int(name == "shell"), errors)
+        equal("/1 was interrupted and ran again" in errors, name == "shell", errors)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -401,4 +415,5 @@ else:
          later_trials_are_not_seen, killed_subprocesses_give_no_result,
          appended_lines_are_not_repeated, later_lines_are_never_removed,
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
-         results_of_a_handler_are_not_repeated, delayed_records_are_not_removed)
+         results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
+         a_rerun_of_subprocesses_is_reported)
