@@ -33,6 +33,17 @@ int file_claims_open(void)
     return fd;
 }
 
+void file_claims_close(int claims)
+{
+    struct flock all = { .l_type = F_UNLCK, .l_whence = SEEK_SET };
+    if (claims >= 0) {
+        /* A child process shares the descriptor until it has executed its program. */
+        IGNORE_ERR(fcntl(claims, F_OFD_SETLK, &all),
+                   "then they end with the last close");
+        close(claims);
+    }
+}
+
 /* The byte that stands for the files; those to be joined have the odd ones. */
 static struct flock lock_of(const char *pattern, short type, bool joined)
 {

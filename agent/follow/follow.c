@@ -278,9 +278,7 @@ static void look_for_others(struct follow *follow)
 
 static void claims_end(struct follow *follow)
 {
-    if (follow->claims >= 0) {
-        close(follow->claims);
-    }
+    file_claims_close(follow->claims);
     follow->claims = -1;
 }
 

@@ -29,6 +29,7 @@ uint64_t event_writers_find(struct event_writers *writers, const char *path);
 /* For the claims of one attempt, which end when the descriptor is closed. -1: there is
  * no place to agree in, and every claim is granted. */
 int file_claims_open(void) MUST_USE;
+void file_claims_close(int claims);
 
 /* The files are those of one attempt. False: another has them. */
 bool file_claim_take(int claims, const char *pattern) MUST_USE;
