@@ -128,7 +128,7 @@ class CallRecord:
                  "the setting": self._changed_settings(earlier, now["settings"])}
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
 
-    def _restore(self, earlier: dict[str, Any], progress: dict[str, Any]) -> None:
+    def _restore(self, earlier: dict[str, Any], path: str, progress: dict[str, Any]) -> None:
         sweeps = [SweepDirectory(os.path.join(self._run.directory, name))
                   for name in earlier["sweeps"]]
         if any(files.has("variables") or files.has("callbacks") for files in sweeps):
@@ -139,7 +139,7 @@ class CallRecord:
         if unhandled and (self._callbacks or progress["variables"]):
             raise CannotResume(f"the script was killed at the end of trial {sweeps[-1].name}/"
                                f"{unhandled[0]['index']}, or in its callbacks")
-        self._snapshot.restore(progress["variables"])
+        self._snapshot.restore(path, progress["variables"])
 
     def _match(self) -> dict[str, Any] | None:
         driver, calls = self._driver, self._run.record["calls"]
@@ -150,8 +150,8 @@ class CallRecord:
         if driver.is_exact:
             self._keep_earlier_names(earlier.get("stamps", {}))
         path = self._snapshot_path(earlier)
-        progress = read_snapshot(path + _ABORTED if earlier["done"] and earlier.get("aborted")
-                                 else path)
+        path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
+        progress = read_snapshot(path)
         changes = " and ".join(self._changes(earlier, progress["variables"]))
         # In another round of a loop, the script has skipped the work that it had saved.
         is_expected = self._run.record.get("failed") or any(
@@ -164,8 +164,11 @@ class CallRecord:
         if driver.is_exact and changes:
             raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:
-            self._restore(earlier, progress)
+            self._restore(earlier, path, progress)
         else:
+            if names := quoted(list(progress["variables"])):
+                driver.warn_once(f"reset {names}", "with --study-only, the earlier trials' changes "
+                                 f"to {names} are not restored")
             earlier.update(self._identity(), data={})
             progress = {**read_snapshot(""), "deferred": progress.get("deferred", [])}
         trials = len(all_trials(self._study))

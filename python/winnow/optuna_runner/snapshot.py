@@ -2,29 +2,29 @@
 """Saves what the objective and the callbacks change in the driver's memory, so that a resumed
 script gets all of it back, and no callback is called twice.
 
-The variables that they can reach are compared with their values at the start of optimize.
+The variables that they can reach are compared with their values at the start of optimize. The file
+has a pickle of each changed one, then a pickled index, and finally the offset of that.
 """
 from __future__ import annotations
 
 import collections
-import io
 import math
 import os
 import pickle
 import time
 import types
-from typing import Any
+from typing import Any, BinaryIO
 
 from winnow._dependencies import MISSING, Dependencies, Location
 from winnow._digest import Digester, attributes
 from winnow._inspection import guarded
 from winnow.optuna_runner.script import CannotResume, is_user_file
-from winnow.optuna_runner.state import read_pickle
 
 # The share of the time that one variable may take, unless it takes less than these seconds.
 TIME_SHARE_MAX = 0.02
 CHECK_S_MAX = 0.0002
 SAVE_S_MAX = 0.05
+OFFSET_BYTES = 8
 
 _CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
 
@@ -85,6 +85,27 @@ class _Variable:
         return True
 
 
+class _Pickler(pickle.Pickler):
+    """Saves the objects whose ids are in `names` by name, except that of `own_id`."""
+
+    def __init__(self, file: BinaryIO, names: dict[int, str], own_id: int | None) -> None:
+        super().__init__(file, protocol=5)  # Earlier ones copy arrays.
+        self._names = names
+        self._own_id = own_id
+
+    def persistent_id(self, one: Any) -> str | None:
+        return None if id(one) == self._own_id else self._names.get(id(one))
+
+
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, file: BinaryIO, shared: dict[str, Any]) -> None:
+        super().__init__(file)
+        self._shared = shared
+
+    def persistent_load(self, name: str) -> Any:
+        return self._shared[name]
+
+
 class Snapshot:
     """For one call of optimize. Create it before any of the call's trials."""
 
@@ -98,27 +119,18 @@ class Snapshot:
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
 
-    def _pack(self, variable: _Variable) -> tuple[str, bool, bytes]:
-        value, buffer = variable.get(), io.BytesIO()
-        names, is_in_place = self._names, value is variable.initial
+    def _write(self, variable: _Variable, file: BinaryIO) -> tuple[str, bool, int]:
+        value, offset = variable.get(), file.tell()
+        is_in_place = value is variable.initial
+        _Pickler(file, self._names, id(value) if is_in_place else None).dump(value)
+        return variable.digest, is_in_place, offset
 
-        class Pickler(pickle.Pickler):
-            def persistent_id(self, one: Any) -> str | None:
-                return None if is_in_place and one is value else names.get(id(one))
+    def _read(self, path: str, offset: int) -> Any:
+        with open(path, "rb") as file:
+            file.seek(offset)
+            return _Unpickler(file, self._shared).load()
 
-        Pickler(buffer).dump(value)
-        return variable.digest, is_in_place, buffer.getvalue()
-
-    def _unpack(self, data: bytes) -> Any:
-        shared = self._shared
-
-        class Unpickler(pickle.Unpickler):
-            def persistent_load(self, name: str) -> Any:
-                return shared[name]
-
-        return Unpickler(io.BytesIO(data)).load()
-
-    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> None:
+    def _write_changed(self, file: BinaryIO, is_last: bool) -> dict[str, Any]:
         """A variable that takes long is visited only now and then, and in the last snapshot."""
         saved: dict[str, Any] = {}
         for name, variable in self._variables.items():
@@ -126,18 +138,22 @@ class Snapshot:
                 start = time.monotonic()
                 variable.check()
                 if variable.has_changed:
-                    saved[name] = guarded(self._pack, variable, default="cannot be pickled")
+                    saved[name] = guarded(self._write, variable, file, default="cannot be pickled")
                 variable.visited_at = time.monotonic()
                 variable.cost_s = variable.visited_at - start
             elif variable.has_changed:
                 saved[name] = "is too large to be saved after every trial"
+        return saved
+
+    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> None:
         with open(path + ".new", "wb") as file:
-            pickle.dump({**progress, "variables": saved}, file)
+            index = {**progress, "variables": self._write_changed(file, is_last)}
+            file.write(pickle.dumps(index) + file.tell().to_bytes(OFFSET_BYTES, "big"))
         os.replace(file.name, path)
 
-    def _restore(self, name: str, digest: str, is_in_place: bool, data: bytes) -> None:
+    def _restore(self, path: str, name: str, digest: str, is_in_place: bool, offset: int) -> None:
         variable = self._variables.get(name)
-        value = guarded(self._unpack, data, default=self)
+        value = guarded(self._read, path, offset, default=self)
         if variable is None or value is self:
             raise CannotResume(f"the trials changed '{name}', which cannot be restored")
         variable.has_changed = True
@@ -149,13 +165,19 @@ class Snapshot:
         if not guarded(variable.restore, value, is_in_place, default=False):
             raise CannotResume(f"the trials changed '{name}', which cannot be restored")
 
-    def restore(self, saved: dict[str, Any]) -> None:
+    def restore(self, path: str, saved: dict[str, Any]) -> None:
         for name, packed in saved.items():
             if isinstance(packed, str):
                 raise CannotResume(f"the trials changed '{name}', which {packed}")
-            self._restore(name, *packed)
+            self._restore(path, name, *packed)
 
 
 def read_snapshot(path: str) -> dict[str, Any]:
     """Without one, as in runs of earlier releases, all results count as handled."""
-    return dict(read_pickle(path)) if os.path.exists(path) else {"count": math.inf, "variables": {}}
+    if not os.path.exists(path):
+        return {"count": math.inf, "variables": {}}
+    with open(path, "rb") as file:
+        file.seek(-OFFSET_BYTES, os.SEEK_END)
+        offset = int.from_bytes(file.read(), "big")
+        file.seek(offset if offset < file.tell() else 0)  # Older files have only an index.
+        return dict(pickle.load(file))

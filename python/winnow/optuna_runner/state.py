@@ -161,6 +161,9 @@ class Run:
         if self._lock is not None:
             with contextlib.suppress(FileNotFoundError):
                 os.unlink(self._path)
+            # They may have whole models, and only resuming needs them.
+            for path in glob.glob(os.path.join(glob.escape(self._parent), "*", "*", "snapshot*")):
+                os.unlink(path)
 
     @property
     def modules(self) -> dict[str, str | None]:

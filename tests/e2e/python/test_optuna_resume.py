@@ -406,6 +406,25 @@ def a_rerun_of_subprocesses_is_reported(lab):
         equal("/1 was interrupted and ran again" in errors, name == "shell", errors)
 
 
+def a_large_variable_is_not_copied(lab):
+    write(lab, """
+        import tracemalloc
+        tracemalloc.start()
+        def objective(trial):
+            global model
+            model = None
+            model = np.full(100 << 20, trial.number, "u1")
+            if trial.number == 2: interrupt("once")
+            return 0
+        try:
+            optuna.create_study().optimize(objective, n_trials=3)
+        finally:
+            print(model[-1], model.flags.writeable, tracemalloc.get_traced_memory()[1] < 150 << 20)
+    """)
+    equal([tune(lab, status=status)[1] for status in (130, 0)], ["2 True True\n"] * 2)
+    equal(list(Path(lab.folder).rglob("snapshot")), [])
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -416,4 +435,4 @@ else:
          appended_lines_are_not_repeated, later_lines_are_never_removed,
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
-         a_rerun_of_subprocesses_is_reported)
+         a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied)
