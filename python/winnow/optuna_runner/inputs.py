@@ -6,18 +6,21 @@ from __future__ import annotations
 
 import contextlib
 import fnmatch
+import functools
+import glob
 import hashlib
 import importlib.machinery
 import io
 import json
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 from collections.abc import Iterable
 from typing import Any
 
-from winnow._data_files import READS, may_be_data
+from winnow._data_files import MODULE_ENDINGS, READS, may_be_data
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles, installed_files, wrap_function
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file
@@ -59,8 +62,26 @@ def observe_reads(files: OpenFiles) -> None:
             READS.note(path)
         return original(path, flags, *args, **kwargs)
 
+    def list_directory(original: Any, path: Any = None) -> Any:
+        READS.note_listing(path)
+        return original(path)
+
+    def system(original: Any, command: Any) -> Any:
+        READS.note_command(command)
+        return original(command)
+
+    @functools.wraps(start := subprocess.Popen.__init__)
+    def start_process(process: Any, args: Any, *others: Any, **options: Any) -> None:
+        READS.note_command(args, options.get("cwd"))
+        start(process, args, *others, **options)
+
     files.observers["reads"], READS.is_observed = on_open, True
-    wrap_function(os, "open", open_descriptor)
+    for name, function in (("open", open_descriptor), ("system", system),
+                           ("listdir", list_directory), ("scandir", list_directory)):
+        wrap_function(os, name, function)
+    setattr(subprocess.Popen, "__init__", start_process)
+    if hasattr(glob, "_StringGlobber"):  # It has kept the original for pathlib, in Python 3.13.
+        wrap_function(glob._StringGlobber, "scandir", list_directory)
     if "bz2" in sys.modules:  # It has kept the original.
         setattr(sys.modules["bz2"], "_builtin_open", open)
 
@@ -101,7 +122,7 @@ class LoadedFiles:
     def _on_open(self, file: Any, _is_new: bool) -> None:
         if file.writable():
             self.note_write(file.name)
-        elif not self.is_in_call:
+        elif not self.is_in_call and not os.fsdecode(file.name).endswith(MODULE_ENDINGS):
             self.add_text(file.name)
 
     def _rename(self, original: Any, src: Any, dst: Any, **options: Any) -> None:

@@ -76,8 +76,10 @@ class OpenFiles:
         if mode.strip("rbt"):
             self._files.add(opened)
         for observe in list(self.observers.values()):
-            with contextlib.suppress(OSError):  # The working directory may be gone.
+            try:  # contextlib.suppress would take longer than most observers.
                 observe(opened, is_new)
+            except OSError:  # The working directory may be gone.
+                pass
         return opened
 
     def flush(self) -> list[Any]:

@@ -425,6 +425,34 @@ def a_large_variable_is_not_copied(lab):
     equal(list(Path(lab.folder).rglob("snapshot")), [])
 
 
+def indirectly_read_data_counts(lab):
+    names = "train.py", "c.yaml", "db/d.h5", "shards/0.csv", *(f"x/{i}.n" for i in range(10, 99))
+    for name in (*names, "out.json", "README.md", "shards/notes.txt"):
+        lab.write(f"work/{name}", '"c.yaml"\n# "README.md"')
+    write(lab, """
+        import pathlib, subprocess
+        DB = pathlib.Path("db")
+        def objective(trial):
+            subprocess.run(f"{sys.executable} train.py >out.json", shell=True)
+            os.stat(DB / "d.h5")
+            for path in pathlib.Path("shards").glob("*.csv"): path.read_text()
+            for i in range(10, 99): open(f"x/{i}.n").close()
+            open(f"shards/{trial.number}.log", "w").close()
+            if trial.number == 2: interrupt("once", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3)
+    """)
+    tune(lab, status=-9)
+    edited = *names[:3], "x/97.n", "shards/1.csv"
+    for name in (*edited, "out.json", "README.md", "shards/notes.txt"):
+        lab.write(f"work/{name}", '"d.yaml"\n# "README.md"')
+    check_stop(lab, *names[:3], "x/*.n", "shards/*.csv")
+    for name in edited:
+        lab.write(f"work/{name}", '"c.yaml"\n# "README.md"')
+    os.unlink(lab.path("work/shards/1.csv"))
+    tune(lab)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -435,4 +463,5 @@ else:
          appended_lines_are_not_repeated, later_lines_are_never_removed,
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
-         a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied)
+         a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied,
+         indirectly_read_data_counts)
