@@ -492,7 +492,6 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
                                 : trial->sweep->created_ms,
         .original_root = work_copy_original(trial->project),
         .is_sent = prepared_is_sent(trial->prepared),
-        .uses_stored_inputs = trial_uses_stored_inputs(trial),
         .tmp_dir = trial->scratch->dir,
         .params_path = trial->scratch->params_path,
         .artifacts_dir = trial_artifacts_dir(trial),

@@ -291,19 +291,21 @@ void code_watches_fini(code_watches *watches)
     vec_destroy_all(watches, watch_destroy);
 }
 
-static char *input_list_of(const struct sweep_spec *spec)
+/* Empty for other sweeps. */
+static char *optuna_path(const struct sweep_spec *spec, const char *name)
 {
     if (!spec->of_optuna || spec->command == NULL) {
         return mem_strdup("");
     }
     const char *dir = command_word(spec->command, command_words_len(spec->command) - 1);
-    return fsx_path_join(dir, OPTUNA_INPUT_LIST);
+    return fsx_path_join(dir, name);
 }
 
-bool trial_uses_stored_inputs(const struct trial *trial)
+static bool uses_stored_inputs(const struct trial *trial)
 {
-    return trial->sweep->spec->of_optuna && trial->sweep->package.hex[0] == '\0'
-           && preparer_uses_stored_files(&trial->agent->preparer, trial->sweep);
+    AUTO_FREE char *mark = optuna_path(trial->sweep->spec, OPTUNA_CURRENT_MARK);
+    return mark[0] != '\0' && run_of_number(trial->key.trial).run > 1
+           && !fsx_exists(mark);
 }
 
 /* The cells of a matrix share a watch. An idle one is dropped, so that later sweeps
@@ -312,7 +314,8 @@ static struct code_watch *watch_for(const struct trial *trial)
 {
     code_watches *watches = &trial->agent->code_watches;
     bool is_in_place = trial->project == NULL;
-    AUTO_FREE char *input_list = input_list_of(trial->sweep->spec);
+    AUTO_FREE char *input_list = optuna_path(trial->sweep->spec, OPTUNA_INPUT_LIST);
+    bool uses_stored = uses_stored_inputs(trial);
     for (size_t i = watches->len; i-- > 0;) {
         struct code_watch *watch = watches->ptr[i];
         if (watch->users == 0
@@ -320,6 +323,7 @@ static struct code_watch *watch_for(const struct trial *trial)
             watches->ptr[i] = watches->ptr[--watches->len];
             watch_destroy(watch);
         } else if (watch->is_in_place == is_in_place
+                   && watch->uses_stored_inputs == uses_stored
                    && strcmp(watch->input_list, input_list) == 0
                    && strcmp(watch->root, trial->prepared->root) == 0) {
             return watch;
@@ -330,7 +334,7 @@ static struct code_watch *watch_for(const struct trial *trial)
     watch->input_list = mem_take(&input_list);
     watch->is_package = strcmp(watch->root, trial->sweep->root) != 0;
     watch->is_in_place = is_in_place;
-    watch->uses_stored_inputs = trial_uses_stored_inputs(trial);
+    watch->uses_stored_inputs = uses_stored;
     watch->sent = json_object();
     watch->latest.watch = watch;
     pthread_mutex_init(&watch->lock, NULL);

@@ -23,8 +23,6 @@ struct trial_code {
     bool needs_check; /* some of them may be written by trials */
 };
 
-/* Whether an Optuna script gets its text files as it had loaded them. */
-bool trial_uses_stored_inputs(const struct trial *trial);
 /* Before the attempt starts. Returns whether trial_code_read must follow. */
 bool trial_code_begin(struct trial *trial) MUST_USE;
 /* On the thread pool. */

@@ -68,7 +68,7 @@ static bool env_is_replaced(const char *entry, const struct gpus *gpus)
                                          "WINNOW_COPY",    "WINNOW_ORIGINAL",
                                          "WINNOW_JOIN",    SWEEP_TIME_VARIABLE,
                                          "WINNOW_PROJECT", "WINNOW_PROJECT_SENT",
-                                         OUTPUTS_NAME,     "WINNOW_STORED_INPUTS" };
+                                         OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
             return true;
@@ -505,9 +505,6 @@ static void add_env(struct trial_launch *launch,
         env_add(payload, &launch->envc, SWEEP_TIME_VARIABLE, created);
         env_add(payload, &launch->envc, "WINNOW_COPY", words->project_root);
         env_add(payload, &launch->envc, "WINNOW_ORIGINAL", words->original_root);
-    }
-    if (words->uses_stored_inputs) {
-        env_add(payload, &launch->envc, "WINNOW_STORED_INPUTS", "1");
     }
     if (words->config_path != NULL) {
         env_add(payload, &launch->envc, "WINNOW_CONFIG", words->config_path);

@@ -77,7 +77,6 @@ struct trial_words {
     int64_t sweep_created_ms;
     const char *original_root;  /* the real path of which that is a copy; NULL: none */
     bool is_sent;               /* see prepared_is_sent */
-    bool uses_stored_inputs;    /* see trial_uses_stored_inputs */
     const char *tmp_dir;        /* WINNOW_TMP */
     const char *params_path;    /* WINNOW_PARAMS */
     const char *artifacts_dir;  /* WINNOW_ARTIFACTS */

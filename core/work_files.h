@@ -54,6 +54,7 @@ static inline bool artifact_is_work_file(const char *path)
 #define TAG_FILES_REPLACED  "winnow.files.replaced"
 #define WARNING_REPLACED    "replaced_files"
 #define TAG_FILES_LINKED    "winnow.files.linked"
+#define TAG_FILES_CHANGED   "winnow.files.changed" /* set by optuna_runner/reruns.py */
 /* The same, ending in a command to which a client adds its --home or --connect. */
 #define TAG_FILES_REUSABLE "winnow.files.reusable"
 #define WARNING_REUSABLE   "reusable_files"

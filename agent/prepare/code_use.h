@@ -11,10 +11,13 @@
 #include "package/package.h"
 
 /* In the directory that ends the command of an Optuna sweep. For each path that the
- * script reads or names, it has {is_output?, stored?, loaded?, is_reread?}. All trials
- * run the stored version, and those in place the loaded one unless they read the file
- * again. A version is a hash or {text}. */
+ * script reads or names, it has {is_output?, stored?, loaded?, is_reread?, digest?}.
+ * All trials run the stored version, and those in place the loaded one unless they read
+ * the file again. A version is a hash or {text}. Only the objective's data files have a
+ * digest. */
 #define OPTUNA_INPUT_LIST "inputs.json"
+/* Reruns of trials get the loaded texts, unless that directory has this file. */
+#define OPTUNA_CURRENT_MARK "current"
 
 /* Starts zeroed. The maps are sets of hashes. */
 struct code_use {

@@ -238,9 +238,6 @@ bool prepare_is_wanted(const struct preparation *prep);
 extern const struct prepare_step prepare_project;
 /* Whether trials use the user's directory even if there is a package. */
 bool prepare_is_in_place(const struct preparation *prep);
-/* Whether the command has asked for the sweep's stored files instead of edited ones. */
-bool preparer_uses_stored_files(const struct preparer *preparer,
-                                const struct sweep_file *sweep);
 /* prepare_config.c */
 extern const struct prepare_step prepare_config;
 /* prepare_inputs.c */

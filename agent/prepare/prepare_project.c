@@ -133,12 +133,6 @@ static enum err_code look(const struct sweep_file *sweep, struct err *err)
     return ERR_OK;
 }
 
-bool preparer_uses_stored_files(const struct preparer *preparer,
-                                const struct sweep_file *sweep)
-{
-    return strstr(text_or(preparer->packaged_sweep, ""), sweep->sweep_id) != NULL;
-}
-
 /* An agent on the user's machine uses the original directory while that exists. A git
  * revision, an archive and a project that is frozen or restricted to `code` exist only
  * as a package. */
@@ -148,7 +142,8 @@ bool prepare_is_in_place(const struct preparation *prep)
     const struct project *project = &sweep->spec->project;
     bool is_folder = project->git == NULL && project->archive == NULL
                      && sweep->spec->code_len == 0 && !project->freeze;
-    bool is_packaged = preparer_uses_stored_files(prep->preparer, sweep);
+    bool is_packaged =
+        strstr(text_or(prep->preparer->packaged_sweep, ""), sweep->sweep_id) != NULL;
     return prep->preparer->in_place && is_folder && !is_packaged
            && fsx_is_dir(sweep->directory);
 }

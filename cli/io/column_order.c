@@ -68,7 +68,8 @@ static const char *const added_tags[] = { "tags." TAG_FILES_WRITTEN,
                                           "tags." TAG_MATRIX_ORDER,
                                           "tags." TAG_MATRIX_MIXED,
                                           "tags." TAG_CODE_LIBRARIES,
-                                          "tags." TAG_OPTUNA_EARLIER };
+                                          "tags." TAG_OPTUNA_EARLIER,
+                                          "tags." TAG_FILES_CHANGED };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs
  * may have had the same columns, which then stay. */

@@ -79,6 +79,14 @@ static uint32_t number_of(const json_t *trial)
     return (uint32_t)json_int(trial, "number");
 }
 
+/* Although its repeats show no noise. */
+static bool differs_from_first_run(const struct finalist *finalist)
+{
+    const double rounding = 1e-5 * fabs(finalist->first);
+    return finalist_has_identical_runs(finalist)
+           && fabs(finalist->values[0] - finalist->first) > rounding;
+}
+
 static void warn_of_trial(const struct confirm *confirm,
                           const struct finalist *finalist)
 {
@@ -97,6 +105,13 @@ static void warn_of_trial(const struct confirm *confirm,
         output_say("trial %u: its runs range from %g to %g, far more than those of "
                    "other trials",
                    number, low, high);
+    }
+    if (confirm->spec != NULL && confirm->spec->of_optuna
+        && differs_from_first_run(finalist)) {
+        output_say(
+            "trial %u: all repeats gave %g, but its first run %g; check whether its "
+            "data or settings have changed since",
+            number, finalist->values[0], finalist->first);
     }
     if (json_int(finalist->trial, "start_time") < confirm->edit_time) {
         output_say(
@@ -288,15 +303,21 @@ static enum err_code check_project(const struct opts *opts,
     const struct where silent = { .connect = where->connect,
                                   .home = where->home,
                                   .key = where->key };
-    if (inputs_check_resume(&silent, steer->sweep, err) != ERR_OK) {
+    bool has_texts = false;
+    if (inputs_check_resume(&silent, steer->sweep, err) != ERR_OK
+        || project_select_texts(where, steer->sweep, opt_given(opts, OPT_CURRENT),
+                                &has_texts, err)
+               != ERR_OK) {
         return err->code;
     }
     bool runs_here = confirm_runs_here(where, steer, &since_ms);
     bool is_frozen = runs_here && project_sweep_is_frozen(where->home, steer->sweep);
     *runs_package_out = is_frozen && !opt_given(opts, OPT_CURRENT);
     if (!runs_here || (!is_frozen && place_is_pool(opts, where->home, steer->sweep))) {
-        opt_warn_unused(opts, OPTS(OPT_CURRENT),
-                        "unless the repeats run in the project directory");
+        if (!has_texts) {
+            opt_warn_unused(opts, OPTS(OPT_CURRENT),
+                            "unless the repeats run in the project directory");
+        }
         return ERR_OK;
     }
     AUTO_FREE char *files =
@@ -481,6 +502,9 @@ static int run_repeats(struct confirmation *self)
     }
     if (!needs_workers) {
         place_warn_unused(self->opts);
+    } else if (!self->runs_here) {
+        opt_warn_unused(self->opts, OPTS(OPT_CURRENT),
+                        "on repeats that have already run");
     }
     const char *ref = self->cells != NULL ? self->opts->args[0] : strbuf_cstr(&ids);
     return self->runs_here

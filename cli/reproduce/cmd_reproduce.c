@@ -38,6 +38,7 @@ struct reproduction {
     json_t *sweep;     /* `show` of its sweep, owned */
     json_t *revision;  /* of the sweep's file when the run began, owned */
     bool has_snapshot; /* the project's files of then */
+    bool has_texts;    /* see project_select_texts */
     struct spec_file now_file, then_file;
     const struct spec_file *file; /* the one to run */
     char *new_id;                 /* of the sweep that ran */
@@ -390,9 +391,12 @@ print_files(const struct reproduction *repro, const json_t *files, struct strbuf
     size_t len = json_array_size(files);
     bool ran_then = repro->file == &repro->then_file;
     if (!repro->has_snapshot) {
-        strbuf_adds(out, "\n"
-                         "The original project files were not stored, so the current "
-                         "files were used.\n");
+        strbuf_adds(out,
+                    repro->has_texts
+                        ? ""
+                        : "\n"
+                          "The original project files were not stored, so the current "
+                          "files were used.\n");
         AUTO_FREE char *changed =
             repro->where.connect != NULL
                 ? NULL
@@ -490,10 +494,14 @@ static int cmd_reproduce(const struct opts *opts)
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     where_resolve(opts, &repro.where);
-    bool done = output_format_get(opts, &format, &err) == ERR_OK
-                && place_check_options(opts, &err) == ERR_OK
-                && find(&repro, opts->args[0], &err) == ERR_OK
-                && open_files(&repro, opt_given(opts, OPT_CURRENT), &err) == ERR_OK;
+    bool done =
+        output_format_get(opts, &format, &err) == ERR_OK
+        && place_check_options(opts, &err) == ERR_OK
+        && find(&repro, opts->args[0], &err) == ERR_OK
+        && project_select_texts(&repro.where, json_text(repro.sweep, "id"),
+                                opt_given(opts, OPT_CURRENT), &repro.has_texts, &err)
+               == ERR_OK
+        && open_files(&repro, opt_given(opts, OPT_CURRENT), &err) == ERR_OK;
     int status = !done        ? output_fail(&err)
                  : repro.held ? run_there(&repro, opts)
                               : run(&repro, opts);

@@ -58,8 +58,16 @@ int64_t project_change_time(const char *home, const char *sweep);
 char *
 project_changed_scripts(const char *home, const char *sweep, int64_t since_ms) MUST_USE;
 
-/* Whether the sweep's packages hold the whole directory, with the code of that time.
- * For an Optuna script, it is enough that the changed files are stored. */
+/* Selects the stored or the current text files for the next reruns of an Optuna
+ * script's trials, and names the edits that they ignore. Other sweeps have no such
+ * texts. */
+enum err_code project_select_texts(const struct where *where,
+                                   const char *sweep,
+                                   bool current,
+                                   bool *has_texts_out,
+                                   struct err *err) MUST_USE;
+
+/* Whether the sweep's packages hold the whole directory, with the code of that time. */
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms);
 
 /* Whether its trials run its package instead of the directory: in a pool, and anywhere

@@ -29,7 +29,10 @@ struct stored {
     int64_t change_ms;   /* of the one that changed last */
     bool is_matrix;      /* its oldest cell stands for it */
     bool only_command;   /* compare only the scripts that the command names */
-    bool lacks_files;    /* a compared revision's package omits files, or it has none */
+    bool only_restored;  /* only the texts that reruns of an Optuna script get back */
+    char
+        *current_mark; /* path of its OPTUNA_CURRENT_MARK; NULL: it has no such texts */
+    bool lacks_files;  /* a compared revision's package omits files, or it has none */
 };
 
 /* A revision whose trials run in a directory. */
@@ -47,6 +50,7 @@ static void stored_fini(struct stored *stored)
     json_decref(stored->revisions);
     json_decref(stored->changed);
     code_use_fini(&stored->use);
+    mem_free(stored->current_mark);
 }
 
 static bool stored_read(const char *home, const char *sweep, struct stored *stored)
@@ -274,27 +278,31 @@ static json_t *read_input_list(const char *dir)
 }
 
 /* For the files that an Optuna script has loaded. Trials run a stored copy of the
- * script itself. Returns whether the text of each changed file is stored. */
-static bool
+ * script itself. */
+static void
 compare_inputs(struct stored *stored, const struct version *version, const char *dir)
 {
     AUTO_JSON json_t *inputs = read_input_list(dir);
     const char *name = NULL;
     const json_t *input = NULL;
-    bool are_stored = true;
+    mem_free(stored->current_mark);
+    stored->current_mark = fsx_path_join(dir, OPTUNA_CURRENT_MARK);
+    bool uses_texts = stored->only_restored || !fsx_exists(stored->current_mark);
     json_object_foreach(inputs, name, input)
     {
         AUTO_FREE char *path = fsx_path_join(version->root, name);
         const json_t *loaded =
             json_is_string(input) ? input : json_object_get(input, "loaded");
-        bool is_module =
-            json_is_string(loaded) && file_role_of(name, false) == ROLE_CODE;
-        if ((is_module || !stored->only_command) && differs_from(path, loaded)) {
+        bool is_module = json_is_string(loaded)
+                         && file_role_of(name, false) == ROLE_CODE
+                         && json_str(input, "digest") == NULL;
+        bool is_restored = uses_texts && json_is_object(loaded);
+        bool counts =
+            stored->only_command ? is_module : is_restored == stored->only_restored;
+        if (counts && !json_flag(input, "is_output") && differs_from(path, loaded)) {
             add_change(stored, version, name);
-            are_stored &= json_is_object(loaded);
         }
     }
-    return are_stored;
 }
 
 static void compare(struct stored *stored, const struct version *version)
@@ -304,9 +312,9 @@ static void compare(struct stored *stored, const struct version *version)
     struct err err = { 0 };
     AUTO_FREE char *ignore_file = fsx_path_join(version->root, IGNORE_FILE);
     bool has_manifest =
-        !stored->only_command && version->package != NULL
+        !stored->only_command && !stored->only_restored && version->package != NULL
         && manifest_read_package(version->package, &manifest, &err) == ERR_OK;
-    bool lacks_files =
+    stored->lacks_files |=
         !has_manifest
         || (fsx_exists(ignore_file) && manifest.left_out.entries.len == 0);
     if (has_manifest) {
@@ -322,13 +330,12 @@ static void compare(struct stored *stored, const struct version *version)
         for (size_t i = 0; command->kind == YAML_SEQ && i < command->len; i++) {
             const char *word = text_or(command->items[i]->text, "");
             compare_words(stored, version, word);
-            if (strcmp(word, OPTUNA_RUNNER) == 0) {
+            if (strcmp(word, OPTUNA_RUNNER) == 0 && version->package == NULL) {
                 const char *dir = text_or(command->items[command->len - 1]->text, "");
-                lacks_files = !compare_inputs(stored, version, dir);
+                compare_inputs(stored, version, dir);
             }
         }
     }
-    stored->lacks_files |= lacks_files;
 }
 
 static char *list_changes(const char *home,
@@ -376,6 +383,33 @@ char *project_changed_scripts(const char *home, const char *sweep, int64_t since
 {
     CLEANUP(stored_fini) struct stored stored = { .only_command = true };
     return list_changes(home, sweep, since_ms, &stored);
+}
+
+enum err_code project_select_texts(const struct where *where,
+                                   const char *sweep,
+                                   bool current,
+                                   bool *has_texts_out,
+                                   struct err *err)
+{
+    CLEANUP(stored_fini) struct stored stored = { .only_restored = true };
+    AUTO_FREE char *files =
+        where->connect == NULL
+            ? list_changes(where->home, sweep, PROJECT_LAST_REVISION, &stored)
+            : NULL;
+    *has_texts_out = stored.current_mark != NULL;
+    if (stored.current_mark == NULL) {
+        return ERR_OK;
+    }
+    if (current) {
+        return fsx_write_atomic(stored.current_mark, "", 0, 0600, err);
+    }
+    if (files != NULL && where->warn != NULL) {
+        where->warn(
+            "the project has changed since the script loaded it (%s), so these runs "
+            "get the stored files; --current uses the changed ones",
+            files);
+    }
+    return fsx_remove_tree(stored.current_mark, err);
 }
 
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms)

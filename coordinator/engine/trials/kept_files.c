@@ -292,7 +292,8 @@ void keep_forward_warnings(struct engine *engine,
 {
     static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
                                          TAG_FILES_REPEATED,  TAG_FILES_REUSABLE,
-                                         TAG_FILES_REPLACED,  TAG_FILES_LINKED };
+                                         TAG_FILES_REPLACED,  TAG_FILES_LINKED,
+                                         TAG_FILES_CHANGED };
     struct sweep *sweep = trial->sweep;
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];

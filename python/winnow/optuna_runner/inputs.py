@@ -13,16 +13,14 @@ import importlib.machinery
 import io
 import json
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from winnow._data_files import MODULE_ENDINGS, READS, may_be_data
 from winnow.optuna_runner.script import is_user_file
-from winnow.optuna_runner.script_files import OpenFiles, installed_files, wrap_function
+from winnow.optuna_runner.script_files import OpenFiles, wrap_function
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file
 
 INPUT_LIST = "inputs.json"  # Its format is in agent/prepare/code_use.h.
@@ -33,7 +31,7 @@ FILES_MAX = 50
 _PRIVATE = "*.env *.pem *.key id_rsa id_ed25519 *secret* *credentials* kaggle.json".split()
 
 
-def _read_text(path: str) -> str | None:
+def read_text(path: str) -> str | None:
     with contextlib.suppress(OSError, UnicodeError):
         if os.path.isfile(path) and os.path.getsize(path) <= TEXT_BYTES_MAX:
             with io.FileIO(path) as file:
@@ -97,6 +95,7 @@ class LoadedFiles:
         self.texts: dict[str, str | dict[str, str]] = {}  # Their versions.
         self.named: set[str] = set()  # By objectives.
         self.written: set[str] = set()  # Those of `texts` and `named` that are outputs after all.
+        self.unstable: set[str] = set()  # Those of `texts` that were read in several versions.
         self.is_in_call = False
         self._seen: dict[str, set[str]] = {}
 
@@ -108,11 +107,13 @@ class LoadedFiles:
         if len(seen) >= FILES_MAX:
             return
         name = self.relative(path)
+        if name in self.texts and self.texts[name] != _text_version(name, read_text(path) or ""):
+            self.unstable.add(name)
         if name in seen or "-packages/" in name or _is_private(name) or not may_be_data(
                 os.path.abspath(os.fsdecode(path)), name):
             return
         seen.add(name)
-        if (text := _read_text(path)) is not None:
+        if (text := read_text(path)) is not None:
             self.texts[name] = _text_version(name, text)
 
     def note_write(self, path: Any) -> None:
@@ -162,21 +163,26 @@ class SweepInputs:
         self._modules: dict[str, str] = {}  # Relative paths by absolute ones.
         self._read: dict[str, str] = {}  # By the objective; likewise.
         self._has_result = False
+        self._digests: dict[str, str] = {}
+        self._outdated = loaded.written | loaded.unstable  # Reruns must not get their texts.
         self._saved: dict[str, Any] = {}
 
-    def add_trial(self, data_files: Iterable[str], result: dict[str, Any]) -> None:
+    def add_trial(self, data_files: Mapping[str, str], result: dict[str, Any]) -> None:
+        """`data_files` has their digests."""
         self._has_result = True
         self._unopened -= set(map(self._loaded.relative, result.get("opened", [])))
         for path in set(data_files) - self._read.keys():
             self._read[path] = self._loaded.relative(path)
             self._loaded.add_text(path)
-        for path in result.get("written", []):
+        for path in (*result.get("written", []), *result.get("updated", [])):
             self._loaded.note_write(path)
+        self._digests = {self._read[path]: digest for path, digest in data_files.items()}
+        self._outdated |= self._loaded.written | (set(self._read.values()) - self._digests.keys())
         self.save()
 
     def _versions(self) -> dict[str, Any]:
         loaded, hashes = self._loaded, self._run.modules
-        names = {*self._setup, *self._read.values()} & loaded.texts.keys()
+        names = {*self._setup, *self._read.values()} & (loaded.texts.keys() - self._outdated)
         versions: dict[str, Any] = {name: loaded.texts[name] for name in sorted(names)}
         versions.update({name: loaded.modules.get(name, hashes[path])
                          for path, name in self._modules.items()})
@@ -185,10 +191,10 @@ class SweepInputs:
     def _uses(self) -> dict[str, Any]:
         versions, read = self._versions(), set(self._read.values())
         unread = self._unopened - read if self._has_result else set()
-        uses = {name: {"loaded": versions.get(name), "is_output": name in unread,
+        uses = {name: {"loaded": versions.get(name), "digest": self._digests.get(name),
+                       "is_output": name in unread or name in self._loaded.written,
                        "is_reread": name in read or name in self._named or not self._loads_once}
-                for name in (*versions, *self._named, *read)}
-        uses.update({name: {"is_output": True} for name in self._loaded.written})
+                for name in (*versions, *self._named, *read, *self._loaded.written)}
         uses.update({name: {"stored": digest} for name, digest in self._loaded.script.items()})
         return uses
 
@@ -198,30 +204,3 @@ class SweepInputs:
         if (uses := self._uses()) != self._saved:
             self._saved = uses
             write_file(self._files.path(INPUT_LIST), json.dumps(uses).encode())
-
-
-def _restore_text(name: str, text: str) -> None:
-    """Python gets it by any path, and other programs in the trial's copy of the directory."""
-    copy = os.environ.get("WINNOW_COPY")
-    original = os.path.join(os.environ.get("WINNOW_ORIGINAL", "."), name)
-    if not os.path.isfile(original) or _read_text(original) == text:
-        return
-    with tempfile.NamedTemporaryFile(dir=os.environ["WINNOW_TMP"], delete=False) as stored:
-        stored.write(text.encode())
-    shutil.copymode(original, stored.name)
-    installed_files().substitute(original, stored.name)
-    # Its directory may be a link to the user's own, and so may the file.
-    if copy and os.path.lexists(path := os.path.join(os.path.realpath(copy), name)) and (
-            os.path.realpath(os.path.dirname(path)) == os.path.dirname(path)):
-        os.unlink(path)
-        shutil.copy(stored.name, path)
-
-
-def restore_texts(files: SweepDirectory) -> None:
-    """Lets a repeat of `winnow confirm` read the files as the script had loaded them."""
-    if not os.environ.get("WINNOW_STORED_INPUTS"):
-        return
-    with open(files.path(INPUT_LIST), encoding="ascii") as file:
-        for name, use in json.load(file).items():
-            if isinstance(use.get("loaded"), dict):
-                _restore_text(name, use["loaded"]["text"])

@@ -548,7 +548,7 @@ class OptimizeCall:
         self._call.note_reads(result.get("opened", []))
         if self._options.shares_directory:
             self._check_modules(result.get("modules", {}), reference)
-        self._driver.inputs[files.name].add_trial(self._call.data_files, result)
+        self._driver.inputs[files.name].add_trial(self._record.get("data", {}), result)
         if not self._is_sequential:
             self._warnings.check_shared_files(result, reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):

@@ -17,8 +17,8 @@ from typing import Any, NoReturn
 from winnow import _fork
 from winnow.optuna_runner import agent, seeds, variables
 from winnow.optuna_runner.codec import Codec, encode_result
-from winnow.optuna_runner.inputs import restore_texts
 from winnow.optuna_runner.mlflow_runs import RunReplay
+from winnow.optuna_runner.reruns import Rerun
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, after_import, optimize_arguments,
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import installed_files
@@ -32,6 +32,8 @@ class Replay:
         self._script_files = installed_files()
         self._script_files.directories = self.job.get("directories", set())
         self._mlflow = RunReplay(self.job.get("mlflow", {}))
+        self._rerun = Rerun(files)
+        self._copy = os.environ.get("WINNOW_COPY")  # The one in which the setup runs.
         self._next_event = 0
         self._next_call = 0
         self._in_objective = False
@@ -97,9 +99,17 @@ class Replay:
             _fork.before_fork()
             agent.ENVIRONMENT.update(self._launcher.fork_after_setup())
         self._pid = os.getpid()
-        restore_texts(self.files)  # Each trial has its own copy of the directory.
+        self._rerun.restore_texts()  # Each trial has its own copy of the directory.
         digests.update(variables.digests(
             {name: os.environ.get(name[1:]) for name in digests if name.startswith("$")}))
+
+    def _differing(self, function: Any, digests: dict[str, str]) -> dict[str, Any]:
+        """The variables that had other values in the driver, apart from paths in a working copy."""
+        names = variables.differences(self.job["calls"][-1]["inputs"], digests)
+        values = variables.variables(function) if names else {}
+        return {name: values.get(name) for name in names if not (
+            self._copy and isinstance(values.get(name), (str, os.PathLike))
+            and os.fsdecode(values[name]).startswith(self._copy))}
 
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         calls = self.job["calls"]
@@ -120,8 +130,9 @@ class Replay:
             digests = signature["inputs"]
             if self._setup:
                 self._fork_trials(digests)
-            notes = {"inputs": variables.differences(calls[-1]["inputs"], digests),
-                     "files": changed_files(self.job["files"])}
+            differing = self._differing(arguments["func"], digests)
+            self._rerun.check_data(differing, is_first_call=index == 0)
+            notes = {"inputs": list(differing), "files": changed_files(self.job["files"])}
             trials = SeparateTrials(study, arguments, self.job, self.files, digests)
             status = trials.run(self._script_files, lambda result: result["warnings"].update(notes))
             trials.close()
@@ -165,7 +176,7 @@ class Replay:
         agent.exit_now(1)
 
     def run(self) -> NoReturn:
-        restore_texts(self.files)
+        self._rerun.restore_texts()
         seeds.seed_libraries(self.job["seed"])
         self._script_files.protect(os.environ["WINNOW_TMP"],
                                    self.job["host"] == os.uname().nodename)

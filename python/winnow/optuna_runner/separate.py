@@ -105,6 +105,7 @@ class SeparateTrials:
         result.update(warnings={**self._warnings(), "appended": appends.finish()},
                       reran_subprocesses=appends.may_have_unseen_repeats(),
                       read_back=sorted(tracked.read_back)[:FILES_MAX],
+                      updated=sorted(tracked.written | tracked.appended)[:FILES_MAX],
                       modules={path: digest for path, digest in result["modules"].items()
                                if path not in tracked.written})
         check(result)

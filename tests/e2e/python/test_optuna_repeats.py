@@ -37,6 +37,8 @@ def repeats_read_the_stored_text(lab):
         equal([lab.lines(name) for name in names], [["2"]] * 3)
         assert "between runs" in lab.winnow(*CONFIRM, "4", "--current").err
         equal(round(lab.json("best")["value"] * 5), 4 * 1111 + 2222)
+    assert "have already run" in lab.winnow(*CONFIRM, "4", "--current").err
+    lab.winnow("reproduce", "last/0", "--http", "none")
 
 
 def private_and_outside_files_are_not_stored(lab):
@@ -66,8 +68,48 @@ def the_module_list_of_earlier_releases_counts(lab):
     assert "('net.py')" in lab.winnow(*CONFIRM, "2", status=1).err
 
 
+def scripts_and_rewritten_or_moved_configs_are_stored(lab):
+    lab.write("train.sh", "cat own.yaml")
+    for name in "own.yaml", "best.json", "moved.json":
+        lab.write(name, "1")
+    run(lab, """
+        import subprocess
+        early = open("best.json").read() + open("moved.json").read()
+        optuna.create_study().optimize(
+            lambda trial: int(early + subprocess.getoutput("sh train.sh")), n_trials=1)
+        open("best.json", "w").write("2")
+    """, slots=1)
+    lab.write("train.sh", "echo 3")
+    lab.write("own.yaml", "2")
+    Path(lab.path("moved.json")).unlink()
+    errors = lab.winnow(*CONFIRM, "2").err
+    assert "between" not in errors and "failed" not in errors, errors
+    equal(lab.json("best")["value"], 111)
+
+
+def changed_data_is_reported(lab):
+    for name in "early.bin", "late.bin":
+        lab.write(name, "\0a")
+    run(lab, """
+        import time
+        X, began, name = np.fromfile("early.bin", "u1"), time.time(), str(time.time())
+        def objective(trial):
+            print(began, name)
+            return int(X[1]) + open("late.bin", "rb").read()[1]
+        optuna.create_study().optimize(objective, n_trials=1)
+    """, slots=1)
+    assert "differs" not in lab.winnow("reproduce", "last/0", "--http", "none").err
+    for name in "early.bin", "late.bin":
+        lab.write(name, "\0b")
+    errors = lab.winnow(*CONFIRM, "2").err
+    equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
+    assert "all repeats gave 196, but its first run 194" in errors, errors
+    assert "changed_data" in lab.json("show", "last")["warnings"]
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(repeats_read_the_stored_text, private_and_outside_files_are_not_stored,
-         the_module_list_of_earlier_releases_counts)
+         the_module_list_of_earlier_releases_counts,
+         scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported)

@@ -1,0 +1,83 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Gives the runs of `confirm` and `reproduce` the text files that the script had loaded, and warns
+if their other data has changed."""
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import shutil
+import tempfile
+import time
+from typing import Any
+
+from winnow._data_files import changed_data
+from winnow.optuna_runner import agent, timestamps
+from winnow.optuna_runner.inputs import INPUT_LIST, read_text
+from winnow.optuna_runner.script import quoted
+from winnow.optuna_runner.script_files import installed_files
+from winnow.optuna_runner.state import SweepDirectory
+
+CURRENT_MARK = "current"  # OPTUNA_CURRENT_MARK of agent/prepare/code_use.h
+CHANGED_TAG = "winnow.files.changed"  # The coordinator makes it a warning of the sweep.
+
+
+def _restore_text(name: str, text: str) -> None:
+    """Python gets it by any path, and other programs in the trial's copy of the directory."""
+    original = os.path.join(os.environ.get("WINNOW_ORIGINAL", "."), name)
+    if read_text(original) == text:
+        return
+    with tempfile.NamedTemporaryFile(dir=os.environ["WINNOW_TMP"], delete=False) as stored:
+        stored.write(text.encode())
+    with contextlib.suppress(FileNotFoundError):
+        shutil.copymode(original, stored.name)
+        installed_files().substitute(original, stored.name)
+    if not (copy := os.environ.get("WINNOW_COPY")):
+        return
+    directory = os.path.dirname(path := os.path.join(os.path.realpath(copy), name))
+    # It may be a link to the user's own directory, and so may the file.
+    if os.path.isdir(directory) and os.path.realpath(directory) == directory:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(path)
+        shutil.copy(stored.name, path)
+
+
+class Rerun:
+    """Does nothing for a trial's first run, or with --current."""
+
+    def __init__(self, files: SweepDirectory) -> None:
+        self._files = files
+        self._directory = os.getcwd()
+        self._started = int(time.time())
+
+    def _inputs(self) -> dict[str, Any]:
+        files = self._files
+        is_rerun = os.environ.get("WINNOW_REPEAT", "1") != "1" or files.has("ended")
+        if not is_rerun or files.has(CURRENT_MARK) or not files.has(INPUT_LIST):
+            return {}
+        with open(files.path(INPUT_LIST), encoding="ascii") as file:
+            return dict(json.load(file))
+
+    def restore_texts(self) -> None:
+        for name, use in self._inputs().items():
+            if isinstance(use.get("loaded"), dict):
+                _restore_text(name, use["loaded"]["text"])
+
+    def _is_data(self, value: Any, is_first_call: bool) -> bool:
+        """Strings may have the time, and numbers and lists the results of earlier calls."""
+        return hasattr(type(value), "shape") or (
+            is_first_call and type(value) in (int, float, list, tuple)
+            and not timestamps.is_clock_reading(self._started, value))
+
+    def check_data(self, differing: dict[str, Any], is_first_call: bool) -> None:
+        """`differing` has the objective's variables that had other values in the driver."""
+        if not (inputs := self._inputs()):
+            return
+        top = os.environ.get("WINNOW_ORIGINAL", self._directory)
+        paths = changed_data({os.path.join(top, name): use["digest"] for name, use in inputs.items()
+                              if use.get("digest") and not use["loaded"]})
+        names = [os.path.relpath(path, top) for path in paths]
+        names += [name for name, value in differing.items() if self._is_data(value, is_first_call)]
+        if names:
+            agent.log("tag", CHANGED_TAG, f"the objective's data ({quoted(names)}) differs between "
+                      "the first runs and later ones, so their results may not be comparable")
