@@ -179,6 +179,7 @@ class Driver:
                 self.events.append({**event, "error": codec.pack(error)})
                 raise
             if name in ("create_study", "load_study"):
+                self.resumed_files.note_storage(result._storage)
                 self.events.append({**event, "study": self.snapshot(result, codec)})
             else:
                 self.events.append({**event, "result": codec.pack(result)})
@@ -322,6 +323,9 @@ class Driver:
             if self.run.record["calls"]:
                 notify("interrupted; run the same command again to resume")
             return 130
+        finally:
+            if os.getpid() == self._pid:
+                self.resumed_files.check_backups()
         return self._end_run(status) if os.getpid() == self._pid else status
 
 

@@ -9,9 +9,11 @@ import functools
 import math
 import os
 import shutil
+import sys
 from typing import Any
 
 from winnow._data_files import modified_time, opened_files
+from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.script import CannotResume
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import Run, read_pickle
@@ -25,6 +27,8 @@ class ResumedFiles:
         self._opened: list[str] = []
         self._later_calls: list[dict[str, Any]] = []
         self._journals: set[str] = set()
+        self._databases: set[str] = set()
+        self._backups: Backups | None = None
         self.is_active = False
 
     @property
@@ -36,6 +40,7 @@ class ResumedFiles:
         self._since: float = calls[0].get("start", 0)
         self.discard()
         os.makedirs(self._private)
+        self._backups = Backups(self._run, home)
         for name in [name for call in calls for name in call["sweeps"]][-1:]:
             job = read_pickle(os.path.join(self._run.directory, name, "job"))
             files.directories = job.get("directories", set())
@@ -58,6 +63,21 @@ class ResumedFiles:
             backend = (getattr(journal, "JournalFileBackend", None)
                        or optuna.storages.JournalFileStorage)
             backend.append_logs = unprotected(backend.append_logs)
+
+    def note_storage(self, storage: Any) -> None:
+        """The script and winnow may both update the database of a study."""
+        engine = getattr(getattr(storage, "_backend", storage), "engine", None)
+        if engine is not None and engine.url.database:
+            self._databases.add(os.path.realpath(engine.url.database))
+
+    def check_backups(self) -> None:
+        if self._backups is None:
+            return
+        if "mlflow" in sys.modules:
+            uri = sys.modules["mlflow"].get_tracking_uri()
+            self._databases.add(os.path.realpath(uri.removeprefix("sqlite:///")))
+        self._backups.close((*self._databases, *self._journals))
+        self._backups = None
 
     def _is_untouched(self, path: str) -> bool:
         """Whether nothing has written it since the first optimize began."""
@@ -87,6 +107,7 @@ class ResumedFiles:
     def release(self) -> None:
         if not self.is_active:
             return
+        self.check_backups()
         files = installed_files()
         held = files.open_copies()
         for file, path in held.items():
@@ -112,4 +133,5 @@ class ResumedFiles:
         return sorted(map(os.path.relpath, filter(os.path.isfile, installed_files().created)))
 
     def discard(self) -> None:
+        self.check_backups()
         shutil.rmtree(self._private, ignore_errors=True)

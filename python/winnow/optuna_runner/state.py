@@ -3,6 +3,7 @@
 
     HOME/optuna/KEY/          one script with its arguments and working directory
         run.json              the unfinished run, if there is one
+        RUN/backup-*/         the trials' files that a resumed script has changed
         RUN/HASH              the trials of a study at some moment
         RUN/SWEEP/            job, sweep.yaml, history.json, inputs.json, results, the study's
                               latest attributes, the snapshot of its call, and marker files

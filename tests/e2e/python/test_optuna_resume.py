@@ -453,6 +453,28 @@ def indirectly_read_data_counts(lab):
     tune(lab)
 
 
+def writes_of_libraries_leave_a_backup(lab):
+    write(lab, """
+        import sqlite3
+        os.system("rm -rf out; mkdir out; echo start >>log")
+        database = sqlite3.connect("r.db", isolation_level=None)
+        database.executescript("drop table if exists r; create table r(n)")
+        def objective(trial):
+            database.execute("insert into r values(?)", [trial.number])
+            for name in "out/model", "log", "untouched": note(name, trial.number)
+            if trial.number == 1: interrupt("once")
+            return 0
+        study = optuna.create_study(storage="sqlite:///s.db")
+        study.set_user_attr("pid", os.getpid())
+        study.optimize(objective, n_trials=3)
+    """)
+    tune(lab, status=130)
+    before = files(lab.path("work"))
+    assert "changed or removed 'out/model', 'r.db';" in tune(lab)[2]
+    backup, = Path(lab.folder).rglob("backup-*")
+    equal(files(backup), {name: before[name] for name in ("out/model", "r.db")})
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -464,4 +486,4 @@ else:
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied,
-         indirectly_read_data_counts)
+         indirectly_read_data_counts, writes_of_libraries_leave_a_backup)
