@@ -12,6 +12,7 @@ import json
 import logging
 import os
 import resource
+import signal
 import weakref
 import zlib
 from collections.abc import Iterator
@@ -51,6 +52,16 @@ def reusing_directories(journal: str) -> Iterator[None]:
         yield
     finally:
         os.mkdir = previous
+
+
+def kill_orphans() -> None:
+    """The subprocesses of this trial's earlier attempt outlive a driver that was killed."""
+    mark = f"WINNOW_RUN_ID={os.environ['WINNOW_RUN_ID']}".encode()
+    current = f"WINNOW_ATTEMPT={os.environ['WINNOW_ATTEMPT']}".encode()
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with contextlib.suppress(OSError), io.FileIO(f"/proc/{pid}/environ") as file:
+            if mark in (variables := file.readall().split(b"\0")) and current not in variables:
+                os.kill(int(pid), signal.SIGKILL)
 
 
 def _delayed_logs() -> list[Any]:
@@ -105,7 +116,7 @@ class Appends:
         self._first_modes: dict[str, str] = {}
         self._observed: weakref.WeakSet[Any] = weakref.WeakSet()
         self._delayed = _delayed_logs()
-        self._is_rerun = os.path.exists(journal)
+        self.is_rerun = os.path.exists(journal)
         self._reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
         for entry in _read_journal(journal):
             with contextlib.suppress(ValueError):  # It is empty, or a full disk cut it short.
@@ -185,7 +196,7 @@ class Appends:
 
     def may_have_unseen_repeats(self) -> bool:
         """Subprocesses open their files themselves."""
-        return self._is_rerun and resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
+        return self.is_rerun and resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
 
     def finish(self) -> list[str]:
         """No further attempt follows. Returns the files in which this one's additions come after

@@ -17,7 +17,7 @@ from winnow import _fork
 from winnow._program import WinnowError
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, codec, objective, seeds, server, variables, workers
-from winnow.optuna_runner.attempts import Appends, reusing_directories
+from winnow.optuna_runner.attempts import Appends, kill_orphans, reusing_directories
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.script_files import installed_files
 from winnow.optuna_runner.separate import FILES_MAX, SeparateTrials
@@ -176,6 +176,8 @@ class LocalTrials:
         template = objective.running_template(study, job, index, self._codec)
         trial_id = self._writer.write(index, template)
         appends = Appends(self._files.append_journal(), study._storage)
+        if appends.is_rerun:
+            kill_orphans()
         appends.remove_earlier(f"trial {self._files.name}/{index}", self._driver.open_files)
         with reusing_directories(self._files.directory_journal(index)):
             with appends.recording(self._driver.open_files):

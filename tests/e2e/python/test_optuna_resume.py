@@ -475,6 +475,21 @@ def writes_of_libraries_leave_a_backup(lab):
     equal(files(backup), {name: before[name] for name in ("out/model", "r.db")})
 
 
+def orphans_do_not_run_beside_the_rerun(lab):
+    write(lab, """
+        import fcntl, subprocess
+        def objective(trial):
+            fcntl.flock(lock := open("lock", "w"), fcntl.LOCK_EX)
+            child = subprocess.Popen(["sleep", "900"], stdin=lock)
+            interrupt("once", 9)
+            return child.kill() or 0
+        optuna.create_study().optimize(objective, n_trials=1)
+    """)
+    tune(lab, status=-9)
+    tune(lab)
+    equal(lab.counts("last")["finished"], 1)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -486,4 +501,5 @@ else:
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied,
-         indirectly_read_data_counts, writes_of_libraries_leave_a_backup)
+         indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
+         orphans_do_not_run_beside_the_rerun)
