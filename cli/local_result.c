@@ -216,14 +216,15 @@ int local_run_result_without(const struct where *where,
     } else if (strcmp(state, "paused") != 0) { /* say_state has given the error */
         say_failed_trials(&ending);
     }
-    if (!found && result == NULL) {
+    /* An Optuna script decides how its study continues, and may run many sweeps. */
+    bool is_of_optuna = strstr(json_text(sweep, "text"), OPTUNA_RUNNER) != NULL;
+    if (!found && result == NULL && !is_of_optuna) {
         output_say("no trial has a value yet");
     }
     int status = print_result(&out, to_stdout);
     status = final_report_warn(&ending) ? 1 : status;
     repeat_guesses(str_from(json_text(ending.sweep, "text")), &next);
-    /* An Optuna script decides how its study continues, and may run many sweeps. */
-    if (!quiet && strstr(json_text(sweep, "text"), OPTUNA_RUNNER) == NULL) {
+    if (!quiet && !is_of_optuna) {
         final_report_next(&ending, &next);
     }
     output_chatter(strbuf_cstr(&next));

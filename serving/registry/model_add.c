@@ -83,8 +83,10 @@ static enum err_code put_artifact(const struct model_add *add,
     if (code == ERR_OK && path == NULL) {
         code = find_folder(files, run, &folder, err);
     } else if (code == ERR_OK && json_array_size(files) == 0) {
-        code =
-            err_set(err, ERR_NOTFOUND, "'%.60s' has no artifact '%.100s'", run, path);
+        code = err_set(err, ERR_NOTFOUND,
+                       "'%.60s' has no artifact '%.100s'; list the paths with winnow "
+                       "artifacts %.60s",
+                       run, path, run);
     }
     json_put_str(request, "run_id", json_text(found, "run_id"));
     if (code == ERR_OK) {

@@ -32,9 +32,9 @@ _TEXTS = {
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
                "not see that. Use {for_driver}, or trial.set_user_attr for results",
-    "overwritten": "{} was overwritten by trial {}; put trial.number in its name, or pass "
+    "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
-    "shared": "the objective writes {} and reads it back, so trial {} and others that run at the "
+    "shared": "the objective writes and reads back {}, so trial {} and others that run at the "
               "same time may get each other's results. Put trial.number in the name, or use "
               "--slots 1",
     "appended": "{} may have some entries twice, because trial {} was interrupted and ran again",

@@ -209,7 +209,7 @@ def each_overwritten_file_is_named(lab):
             return trial.suggest_float("x", 0, 1)
         optuna.create_study().optimize(objective, n_trials=8)
     """, slots=2).err
-    equal([errors.count(f"'{name}.pt' was overwritten by trial") for name in ("last", "best")],
+    equal([errors.count(f"has overwritten '{name}.pt'") for name in ("last", "best")],
           [1, 1], errors)
 
 

@@ -216,7 +216,7 @@ print(study.best_params, sys.argv[1:])
 def shared_file(lab):
     said = lab.winnow("optuna", "--http", "none", "--slots", "2", PYTHON,
                       lab.write("tune.py", RELOADS)).err
-    assert "'best.pt' was overwritten" in said and "--slots 1" in said, said
+    assert "has overwritten 'best.pt'" in said and "--slots 1" in said, said
 
 
 if subprocess.run([PYTHON, "-c", FIND], check=False).returncode:
