@@ -19,6 +19,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
 from winnow._inspection import guarded, instance_dict
+from winnow._wrapping import Wrapper
 
 _T = TypeVar("_T")
 
@@ -166,6 +167,8 @@ class Digester:
         kind = type(value)
         if kind in _SCALARS:
             return hex(value) if kind is int else repr(value)
+        if kind is Wrapper:  # Each kind of process wraps other functions.
+            return self._describe(value.__wrapped__)
         self._nodes += 1
         if id(value) in self._path or len(self._path) > DEPTH_MAX or self._nodes > NODES_MAX:
             return kind.__name__

@@ -18,8 +18,9 @@ import zlib
 from collections.abc import Iterator
 from typing import Any
 
+from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import notify, quoted
-from winnow.optuna_runner.script_files import OpenFiles, is_log, wrap_function
+from winnow.optuna_runner.script_files import OpenFiles, is_log
 
 
 def _read_journal(journal: str) -> list[bytes]:

@@ -19,8 +19,9 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from winnow._data_files import MODULE_ENDINGS, READS, may_be_data
+from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import is_user_file
-from winnow.optuna_runner.script_files import OpenFiles, wrap_function
+from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file
 
 INPUT_LIST = "inputs.json"  # Its format is in agent/prepare/code_use.h.

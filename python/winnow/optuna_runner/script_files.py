@@ -13,22 +13,16 @@ import functools
 import io
 import os
 import shutil
-import types
 import weakref
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import after_import
 
 _LOCAL_DIRECTORIES = ("/tmp", "/var/tmp", "/dev/shm")
 _OPENER_POSITION = 6  # among the arguments of `open` after the mode
 _os_open = os.open
-
-
-def wrap_function(module: Any, name: str, function: Any) -> None:
-    """`function` also gets the original. Like a built-in function, and unlike a plain one, a
-    bound method can be stored in a class."""
-    setattr(module, name, types.MethodType(function, getattr(module, name)))
 
 
 def _is_within(path: str, directories: Any) -> bool:

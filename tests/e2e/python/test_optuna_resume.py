@@ -490,6 +490,21 @@ def orphans_do_not_run_beside_the_rerun(lab):
     equal(lab.counts("last")["finished"], 1)
 
 
+def wrapped_functions_look_like_the_originals(lab):
+    check_exact(lab, """
+        import multiprocessing
+        from os import listdir, remove, system
+        class Tools: ls = listdir
+        with multiprocessing.Pool(1) as pool: print(pool.map(system, ["exit 1"]))
+        def objective(trial):
+            note("scratch", Tools().ls("."))
+            remove("scratch")
+            return interrupt("once") or 0
+        optuna.create_study().optimize(objective, n_trials=2)
+        print(remove.__name__)
+    """, interruptions=1)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -502,4 +517,4 @@ else:
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied,
          indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
-         orphans_do_not_run_beside_the_rerun)
+         orphans_do_not_run_beside_the_rerun, wrapped_functions_look_like_the_originals)
