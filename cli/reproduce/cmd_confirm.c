@@ -79,14 +79,6 @@ static uint32_t number_of(const json_t *trial)
     return (uint32_t)json_int(trial, "number");
 }
 
-/* Although its repeats show no noise. */
-static bool differs_from_first_run(const struct finalist *finalist)
-{
-    const double rounding = 1e-5 * fabs(finalist->first);
-    return finalist_has_identical_runs(finalist)
-           && fabs(finalist->values[0] - finalist->first) > rounding;
-}
-
 static void warn_of_trial(const struct confirm *confirm,
                           const struct finalist *finalist)
 {
@@ -105,13 +97,6 @@ static void warn_of_trial(const struct confirm *confirm,
         output_say("trial %u: its runs range from %g to %g, far more than those of "
                    "other trials",
                    number, low, high);
-    }
-    if (confirm->spec != NULL && confirm->spec->of_optuna
-        && differs_from_first_run(finalist)) {
-        output_say(
-            "trial %u: all repeats gave %g, but its first run %g; check whether its "
-            "data or settings have changed since",
-            number, finalist->values[0], finalist->first);
     }
     if (json_int(finalist->trial, "start_time") < confirm->edit_time) {
         output_say(
@@ -148,6 +133,25 @@ static bool is_biased(const struct confirm *confirm)
                                       + confirm->leaderboard.finalists[0].lost;
 }
 
+/* Without noise, a repeat should also equal its trial's first run. */
+static void warn_of_identical_runs(const struct leaderboard *leaderboard)
+{
+    const double rounding = 1e-5;
+    for (size_t i = 0; i < leaderboard->len; i++) {
+        const struct finalist *one = &leaderboard->finalists[i];
+        if (finalist_has_identical_runs(one)
+            && fabs(one->values[0] - one->first) > rounding * fabs(one->first)) {
+            output_say("trial %u: all repeats gave the same value, %g, but its first "
+                       "run %g. Its data "
+                       "or settings may have changed since, or all repeats use the "
+                       "same random numbers",
+                       number_of(one->trial), one->values[0], one->first);
+            return;
+        }
+    }
+    output_say(IDENTICAL_RUNS);
+}
+
 static void print_warnings(const struct confirm *confirm)
 {
     size_t identical = 0;
@@ -173,7 +177,7 @@ static void print_warnings(const struct confirm *confirm)
         output_say("the trials are compared in the first objective only");
     }
     if (identical > 0 && identical == repeated) {
-        output_say(IDENTICAL_RUNS);
+        warn_of_identical_runs(&confirm->leaderboard);
     } else if (confirm->leaderboard.len > 0
                && finalist_has_identical_runs(&confirm->leaderboard.finalists[0])) {
         output_say(
