@@ -68,15 +68,15 @@ class _Reads:
         self.is_observed = False  # Something calls the `note` methods.
 
     def note(self, name: Any) -> None:
-        for uses in self.watchers:
+        for uses in self.watchers.copy():
             _add_path(uses.opened, name)
 
     def note_listing(self, directory: Any) -> None:
-        for uses in self.watchers:
+        for uses in self.watchers.copy():
             _add_path(uses.listed, directory or ".")
 
     def note_command(self, command: Any, directory: Any = None) -> None:
-        for uses in self.watchers:
+        for uses in self.watchers.copy():
             with contextlib.suppress(TypeError):  # The call itself will raise a better one.
                 for path in _command_paths(command, os.fsdecode(directory or ".")):
                     _add_path(uses.passed, path)

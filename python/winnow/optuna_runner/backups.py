@@ -10,7 +10,6 @@ import itertools
 import math
 import os
 import shutil
-import tempfile
 from collections.abc import Iterator
 
 from winnow._data_files import BLOCK_BYTES
@@ -48,7 +47,7 @@ class Backups:
 
     def __init__(self, run: Run, home: str) -> None:
         self._top = os.getcwd()
-        self._directory = tempfile.mkdtemp(prefix="backup-", dir=run.directory)
+        self._directory = os.path.join(run.directory, f"backup-{os.urandom(3).hex()}")
         self._files: dict[str, os.stat_result] = {}
         periods = [(call.get("start", math.inf), call.get("end", math.inf))
                    for call in run.record["calls"]]

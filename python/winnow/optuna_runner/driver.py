@@ -309,10 +309,12 @@ class Driver:
     def execute(self) -> Any:
         """Runs the script and returns its exit status."""
         seeds.seed_libraries(self.run.record["seed"])
+        if catches_up := self.run.record["calls"] and self.is_exact:
+            self.resumed_files.back_up(self.options.home)
         self.open_files.install()
         self.loaded.install(self.open_files)
         observe_reads(self.open_files)
-        if self.run.record["calls"] and self.is_exact:
+        if catches_up:
             self.resumed_files.protect(self.options.home)
         after_import("mlflow", self.mlflow.patch)
         after_import("optuna", self.patch)

@@ -35,12 +35,15 @@ class ResumedFiles:
     def _private(self) -> str:
         return os.path.join(self._run.directory, "copies")
 
+    def back_up(self, home: str) -> None:
+        """Before reads are observed, or these files would count as the script's inputs."""
+        self._backups = Backups(self._run, home)
+
     def protect(self, home: str) -> None:
         files, calls = installed_files(), self._run.record["calls"]
         self._since: float = calls[0].get("start", 0)
-        self.discard()
+        shutil.rmtree(self._private, ignore_errors=True)
         os.makedirs(self._private)
-        self._backups = Backups(self._run, home)
         for name in [name for call in calls for name in call["sweeps"]][-1:]:
             job = read_pickle(os.path.join(self._run.directory, name, "job"))
             files.directories = job.get("directories", set())
