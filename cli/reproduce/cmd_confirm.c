@@ -22,7 +22,7 @@
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
 #define IDENTICAL_RUNS                                                                 \
-    "all runs of each trial gave the same value. If the program uses random "          \
+    "all repeats of each trial gave the same value. If the program uses random "       \
     "numbers, its seed is fixed and this does not test luck: pass it "                 \
     "$WINNOW_SEED, or {seed} if no parameter has that name. With Optuna, create "      \
     "generators inside the objective"
@@ -141,12 +141,10 @@ static void warn_of_identical_runs(const struct leaderboard *leaderboard)
         const struct finalist *one = &leaderboard->finalists[i];
         if (finalist_has_identical_runs(one)
             && fabs(one->values[0] - one->first) > rounding * fabs(one->first)) {
-            output_say("trial %u: all repeats gave the same value, %g, but its first "
-                       "run %g. Its data "
-                       "or settings may have changed since, or all repeats use the "
-                       "same random numbers",
+            output_say("trial %u: all repeats gave %g, but its first run %g; check "
+                       "whether its data or settings have changed since",
                        number_of(one->trial), one->values[0], one->first);
-            return;
+            break;
         }
     }
     output_say(IDENTICAL_RUNS);

@@ -391,12 +391,10 @@ print_files(const struct reproduction *repro, const json_t *files, struct strbuf
     size_t len = json_array_size(files);
     bool ran_then = repro->file == &repro->then_file;
     if (!repro->has_snapshot) {
-        strbuf_adds(out,
-                    repro->has_texts
-                        ? ""
-                        : "\n"
-                          "The original project files were not stored, so the current "
-                          "files were used.\n");
+        if (!repro->has_texts) {
+            strbuf_adds(out, "\nThe original project files were not stored, so the "
+                             "current files were used.\n");
+        }
         AUTO_FREE char *changed =
             repro->where.connect != NULL
                 ? NULL

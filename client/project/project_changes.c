@@ -6,7 +6,9 @@
  * after the last trial ended, and other files do not. */
 #include "client/project/project.h"
 
+#include <errno.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "agent/prepare/code_use.h"
 #include "agent/prepare/prepare.h"
@@ -269,25 +271,23 @@ static bool differs_from(const char *path, const json_t *loaded)
     return !blob_hash_eq(&then, &now);
 }
 
-/* Release 0.5.0 and earlier list only the hashes of modules. */
-static json_t *read_input_list(const char *dir)
-{
-    AUTO_FREE char *inputs = fsx_path_join(dir, OPTUNA_INPUT_LIST);
-    AUTO_FREE char *modules = fsx_path_join(dir, "modules.json");
-    return json_load_file(fsx_exists(inputs) ? inputs : modules, 0, NULL);
-}
-
 /* For the files that an Optuna script has loaded. Trials run a stored copy of the
  * script itself. */
 static void
 compare_inputs(struct stored *stored, const struct version *version, const char *dir)
 {
-    AUTO_JSON json_t *inputs = read_input_list(dir);
+    AUTO_FREE char *list = fsx_path_join(dir, OPTUNA_INPUT_LIST);
+    /* Release 0.5.0 and earlier list only the hashes of modules. */
+    AUTO_FREE char *modules = fsx_path_join(dir, "modules.json");
+    AUTO_FREE char *mark = fsx_path_join(dir, OPTUNA_CURRENT_MARK);
+    bool has_texts = fsx_exists(list);
+    bool uses_texts = stored->only_restored || !fsx_exists(mark);
+    AUTO_JSON json_t *inputs = json_load_file(has_texts ? list : modules, 0, NULL);
     const char *name = NULL;
     const json_t *input = NULL;
-    mem_free(stored->current_mark);
-    stored->current_mark = fsx_path_join(dir, OPTUNA_CURRENT_MARK);
-    bool uses_texts = stored->only_restored || !fsx_exists(stored->current_mark);
+    if (has_texts && stored->current_mark == NULL) {
+        stored->current_mark = mem_take(&mark);
+    }
     json_object_foreach(inputs, name, input)
     {
         AUTO_FREE char *path = fsx_path_join(version->root, name);
@@ -409,7 +409,9 @@ enum err_code project_select_texts(const struct where *where,
             "get the stored files; --current uses the changed ones",
             files);
     }
-    return fsx_remove_tree(stored.current_mark, err);
+    return unlink(stored.current_mark) == 0 || errno == ENOENT
+               ? ERR_OK
+               : err_set_errno(err, errno, "cannot remove '%s'", stored.current_mark);
 }
 
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms)

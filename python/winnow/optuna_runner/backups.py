@@ -67,7 +67,10 @@ class Backups:
             total += status.st_size
             with contextlib.suppress(OSError):
                 os.makedirs(os.path.dirname(backup := self._backup_of(path)), exist_ok=True)
-                (shutil.copyfile if total <= COPIED_BYTES_MAX else os.link)(path, backup)
+                if total <= COPIED_BYTES_MAX:
+                    shutil.copyfile(path, backup)
+                else:
+                    os.link(path, backup)
 
     def _has_backup(self, path: str) -> bool:
         backup = self._backup_of(path)

@@ -178,7 +178,8 @@ class SweepInputs:
         for path in (*result.get("written", []), *result.get("updated", [])):
             self._loaded.note_write(path)
         self._digests = {self._read[path]: digest for path, digest in data_files.items()}
-        self._outdated |= self._loaded.written | (set(self._read.values()) - self._digests.keys())
+        self._outdated |= self._loaded.written | self._loaded.unstable
+        self._outdated |= set(self._read.values()) - self._digests.keys()
         self.save()
 
     def _versions(self) -> dict[str, Any]:

@@ -342,6 +342,8 @@ class OptimizeCall:
         inputs = self._driver.inputs[sweep.files.name] = SweepInputs(
             self._driver.loaded, self._run, sweep.files, self._call.data_files,
             loads_once=bool(sweep.job.get("delegates")))
+        if data := self._record.get("data"):  # No further trial may follow.
+            inputs.add_trial(data, {})
         inputs.save()
 
     def _run_sweep(self, sweep: _Sweep) -> bool:
@@ -445,7 +447,7 @@ class OptimizeCall:
                 raise Refused(str(error)) from None
             finally:
                 os.chdir(current)
-            files.mark("launched")
+            files.mark("launched", sweep.id)
             yield sweep
 
     def _stop_if_over(self, sweep: SweepDriver, files: SweepDirectory) -> None:

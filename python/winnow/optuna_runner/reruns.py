@@ -52,7 +52,9 @@ class Rerun:
 
     def _inputs(self) -> dict[str, Any]:
         files = self._files
-        is_rerun = os.environ.get("WINNOW_REPEAT", "1") != "1" or files.has("ended")
+        launched = read_text(files.path("launched"))  # `reproduce` starts another sweep.
+        is_rerun = os.environ.get("WINNOW_REPEAT", "1") != "1" or (
+            launched and launched != os.environ["WINNOW_SWEEP"])
         if not is_rerun or files.has(CURRENT_MARK) or not files.has(INPUT_LIST):
             return {}
         with open(files.path(INPUT_LIST), encoding="ascii") as file:

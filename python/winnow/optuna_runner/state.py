@@ -212,9 +212,9 @@ class SweepDirectory:
     def has(self, name: str) -> bool:
         return os.path.exists(self.path(name))
 
-    def mark(self, name: str) -> None:
-        with contextlib.suppress(OSError), open(self.path(name), "wb"):
-            pass
+    def mark(self, name: str, text: str = "") -> None:
+        with contextlib.suppress(OSError), open(self.path(name), "wb") as file:
+            file.write(text.encode())
 
     def results(self) -> Iterator[dict[str, Any]]:
         """The results in the order of their arrival. Removes a line that a crash cut short."""

@@ -103,7 +103,7 @@ def changed_data_is_reported(lab):
         lab.write(name, "\0b")
     errors = lab.winnow(*CONFIRM, "2").err
     equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
-    assert "all repeats gave the same value, 196, but its first run 194" in errors, errors
+    assert "all repeats gave 196, but its first run 194" in errors, errors
     assert "changed_data" in lab.json("show", "last")["warnings"]
 
 
