@@ -78,7 +78,7 @@ class FunctionCheck:
         self.fingerprint = self._take(ranges=False)
         stored = {} if study._home is None else _stored_data(study._info["id"], study._where)
         self._changed_data = changed_data(stored)
-        self._data = DataFiles(self.fingerprint.strings, file_time(), {
+        self._data = DataFiles(file_time(), {
             path: digest for path, digest in stored.items() if path not in self._changed_data})
         self._versions = self._compare_versions()
         # The fingerprints that the next result gets, by tag.

@@ -20,6 +20,7 @@ from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError
 from winnow._progress import Progress
 from winnow._ranges import allows, describe
+from winnow._reads import ReadObserver, named_files
 from winnow._space import Param, Space
 from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._study_choice import open_study
@@ -193,7 +194,8 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
     if options.check_function and (message := check.before()):
         warn(message)
     catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
-    task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words))
+    task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words),
+                ReadObserver(named_files(check.fingerprint.strings)))
     study._stopped = False
     run = _Run(study, _workers(task, options), options, check)
     run.run()

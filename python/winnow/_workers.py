@@ -19,10 +19,10 @@ import traceback
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
-from winnow._data_files import opened_files
 from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_trees, terminate_self
 from winnow._interrupts import restore_handlers
 from winnow._program import WinnowError
+from winnow._reads import ReadObserver
 from winnow._space import Param
 from winnow._study import Study
 from winnow._trial import Catch, Objective, Pruning, Trial, is_pruning
@@ -55,12 +55,14 @@ class Task:
     function: Objective
     catch: Catch
     pruning: Pruning
+    reads: ReadObserver
 
     def evaluate(self, trial: Trial) -> Outcome:
         trial._pruning = self.pruning
         opened: list[str] = []
         try:
-            with opened_files() if self.study._home else contextlib.nullcontext(opened) as opened:
+            with (self.reads.opened_files() if self.study._home
+                  else contextlib.nullcontext(opened)) as opened:
                 value = self.function(trial)
         except BaseException as error:
             outcome = self._raised(error)

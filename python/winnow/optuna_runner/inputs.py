@@ -13,12 +13,14 @@ import importlib.machinery
 import io
 import json
 import os
+import pathlib
 import subprocess
 import sys
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from winnow._data_files import MODULE_ENDINGS, READS, may_be_data
+from winnow._data_files import modified_time
+from winnow._reads import MODULE_ENDINGS, READS, may_be_data
 from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles
@@ -79,8 +81,10 @@ def observe_reads(files: OpenFiles) -> None:
                            ("listdir", list_directory), ("scandir", list_directory)):
         wrap_function(os, name, function)
     setattr(subprocess.Popen, "__init__", start_process)
-    if hasattr(glob, "_StringGlobber"):  # It has kept the original for pathlib, in Python 3.13.
-        wrap_function(glob._StringGlobber, "scandir", list_directory)
+    # These have kept the original for pathlib, until Python 3.10 and in 3.13.
+    for owner in getattr(pathlib, "_NormalAccessor", None), getattr(glob, "_StringGlobber", None):
+        if owner is not None:
+            wrap_function(owner, "scandir", list_directory)
     if "bz2" in sys.modules:  # It has kept the original.
         setattr(sys.modules["bz2"], "_builtin_open", open)
 
@@ -102,6 +106,9 @@ class LoadedFiles:
 
     def relative(self, path: Any) -> str:
         return os.path.relpath(os.fsdecode(path), self._directory)
+
+    def modified_time(self, name: str) -> float | None:
+        return modified_time(os.path.join(self._directory, name))
 
     def add_text(self, path: Any) -> None:
         seen = self._seen.setdefault(os.path.splitext(path)[1], set())
@@ -159,19 +166,18 @@ class SweepInputs:
         self._loads_once = loads_once
         self._setup = set(loaded.texts)
         self._named = set(map(loaded.relative, named))
-        self._unopened = set(self._named)
+        self._unopened = {name: loaded.modified_time(name) for name in self._named}
         loaded.named |= self._named
         self._modules: dict[str, str] = {}  # Relative paths by absolute ones.
         self._read: dict[str, str] = {}  # By the objective; likewise.
-        self._has_result = False
         self._digests: dict[str, str] = {}
         self._outdated = loaded.written | loaded.unstable  # Reruns must not get their texts.
         self._saved: dict[str, Any] = {}
 
     def add_trial(self, data_files: Mapping[str, str], result: dict[str, Any]) -> None:
         """`data_files` has their digests."""
-        self._has_result = True
-        self._unopened -= set(map(self._loaded.relative, result.get("opened", [])))
+        for path in result.get("opened", []) if self._unopened else ():
+            self._unopened.pop(self._loaded.relative(path), None)
         for path in set(data_files) - self._read.keys():
             self._read[path] = self._loaded.relative(path)
             self._loaded.add_text(path)
@@ -192,7 +198,8 @@ class SweepInputs:
 
     def _uses(self) -> dict[str, Any]:
         versions, read = self._versions(), set(self._read.values())
-        unread = self._unopened - read if self._has_result else set()
+        unread = {name for name, modified in self._unopened.items()
+                  if name not in read and self._loaded.modified_time(name) != modified}
         uses = {name: {"loaded": versions.get(name), "digest": self._digests.get(name),
                        "is_output": name in unread or name in self._loaded.written,
                        "is_reread": name in read or name in self._named or not self._loads_once}

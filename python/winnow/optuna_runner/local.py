@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 
 from winnow import _fork
 from winnow._program import WinnowError
+from winnow._reads import ReadObserver
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, codec, objective, seeds, server, variables, workers
 from winnow.optuna_runner.attempts import Appends, kill_orphans, reusing_directories
@@ -125,6 +126,7 @@ class LocalTrials:
         self._files = files
         self._writer = writer
         self._codec = codec.Codec(arguments["func"])
+        self._reads = ReadObserver(job.get("named", ()))
 
     def _run_in_worker(self, trials: SeparateTrials, names: set[str]) -> int:
         """The agent does not see a worker's writes. `names` reveal most of native code's."""
@@ -182,7 +184,7 @@ class LocalTrials:
         with reusing_directories(self._files.directory_journal(index)):
             with appends.recording(self._driver.open_files):
                 result, ended = objective.call(study, trial_id, self._arguments, job, self._codec,
-                                               check)
+                                               self._reads, check)
         return {**result, "warnings": {"appended": appends.finish()},
                 "reran_subprocesses": appends.may_have_unseen_repeats()}, ended
 

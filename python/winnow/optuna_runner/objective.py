@@ -20,10 +20,10 @@ import optuna
 from optuna.samplers._base import _process_constraints_after_trial
 from optuna.trial import TrialState
 
-from winnow._data_files import opened_files
 from winnow._names import builtin_value, choice_key, escape_name
 from winnow._optuna_import import parameter_spec
 from winnow._program import WinnowError
+from winnow._reads import ReadObserver
 from winnow.optuna_runner import agent, sweep_file
 from winnow.optuna_runner.codec import RESULT_TAG, Codec
 from winnow.optuna_runner.script import user_traceback
@@ -271,7 +271,7 @@ def describe(study: Any, ended: Any, job: dict[str, Any], codec: Codec) -> dict[
 
 
 def call(study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, Any],
-         codec: Codec, check: Callable[[bool], None] = lambda has_failed: None
+         codec: Codec, reads: ReadObserver, check: Callable[[bool], None] = lambda has_failed: None
          ) -> tuple[dict[str, Any], Any]:
     """Returns the result for the driver, and the ended trial. `check` may raise to keep the trial
     from ending."""
@@ -282,7 +282,7 @@ def call(study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, An
     try:
         if str(running.trial.number) != agent.ENVIRONMENT["WINNOW_TRIAL"]:
             agent.log("tag", sweep_file.NUMBER_TAG, str(running.trial.number))
-        with opened_files() as opened:
+        with reads.opened_files() as opened:
             outcome = _evaluate(running, arguments, codec, check)
     finally:
         _Running.current = None

@@ -292,7 +292,7 @@ class OptimizeCall:
             "events": driver.events,
             "calls": [*driver.replayed,
                       {**self._signature, "study": driver.snapshot(study, self._codec)}],
-            "files": self._run.modules, "avoids_bounds": True,
+            "files": self._run.modules, "named": self._call.named_files, "avoids_bounds": True,
             "delegates": self._place is not Place.REPLAY,
             "shares_directory": self._options.shares_directory,
             "host": os.uname().nodename, "first_number": first_number, "ids": ids,
@@ -340,7 +340,7 @@ class OptimizeCall:
 
     def _list_inputs(self, sweep: _Sweep) -> None:
         inputs = self._driver.inputs[sweep.files.name] = SweepInputs(
-            self._driver.loaded, self._run, sweep.files, self._call.data_files,
+            self._driver.loaded, self._run, sweep.files, self._call.named_files,
             loads_once=bool(sweep.job.get("delegates")))
         if data := self._record.get("data"):  # No further trial may follow.
             inputs.add_trial(data, {})

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from winnow._data_files import DataFiles, changed_data, file_time
 from winnow._fingerprint import code_hashes
+from winnow._reads import named_files
 from winnow.optuna_runner import sweep_file, timestamps, variables
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
@@ -33,8 +34,8 @@ class CallRecord:
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
-        self._data = DataFiles(variables.dependencies(arguments["func"]).strings(),
-                               self.stored.setdefault("start", file_time()),
+        self.named_files = named_files(variables.dependencies(arguments["func"]).strings())
+        self._data = DataFiles(self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
 
     def _inspect(self) -> None:
@@ -48,10 +49,6 @@ class CallRecord:
     @property
     def words(self) -> set[str]:
         return self._used.words
-
-    @property
-    def data_files(self) -> set[str]:
-        return self._data.candidates
 
     def _identity(self) -> dict[str, Any]:
         """With what a sweep takes from the study, and keeps when it is resumed."""

@@ -12,7 +12,8 @@ import shutil
 import sys
 from typing import Any
 
-from winnow._data_files import modified_time, opened_files
+from winnow._data_files import modified_time
+from winnow._reads import ReadObserver
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.script import CannotResume
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
@@ -94,7 +95,7 @@ class ResumedFiles:
                             if self._is_untouched(path)}
             files.directories |= self._script.directories  # Their names may have the same second.
             self._later_calls = self._run.record["calls"][next_call:]
-            self._opened = self._watching.enter_context(opened_files())
+            self._opened = self._watching.enter_context(ReadObserver().opened_files())
 
     def check_reads(self) -> None:
         """Since that call, it must not have seen what later trials wrote."""

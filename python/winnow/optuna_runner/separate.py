@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from winnow import _fork
+from winnow._reads import ReadObserver
 from winnow.optuna_runner import agent, objective, seeds, variables
 from winnow.optuna_runner.attempts import Appends, reusing_directories
 from winnow.optuna_runner.codec import Codec, encode_result
@@ -38,6 +39,7 @@ class SeparateTrials:
         codec = self._codec = Codec(arguments["func"])
         earlier = SnapshotStorage(self._snapshot, os.path.dirname(files.directory), codec)
         self._history = History(earlier, job, files, codec)
+        self._reads = ReadObserver(job.get("named", ()))
         self._count = 0
         atexit._clear()  # The script's handlers run in the driver.
 
@@ -62,7 +64,7 @@ class SeparateTrials:
         study._storage, study._study_id, study._stop_flag = storage, 0, False
         study._thread_local.in_optimize_loop = True
         before, reads = codec.pack_study(study), storage.attribute_reads
-        result, ended = objective.call(study, trial_id, self._arguments, job, codec)
+        result, ended = objective.call(study, trial_id, self._arguments, job, codec, self._reads)
         result.update(reads_attrs=storage.attribute_reads > reads,
                       added=[codec.pack_trial(other) for other in storage.own_trials()[1:]])
         after = codec.pack_study(study)

@@ -426,30 +426,36 @@ def a_large_variable_is_not_copied(lab):
 
 
 def indirectly_read_data_counts(lab):
-    names = "train.py", "c.yaml", "db/d.h5", "shards/0.csv", *(f"x/{i}.n" for i in range(10, 99))
-    for name in (*names, "out.json", "README.md", "shards/notes.txt"):
-        lab.write(f"work/{name}", '"c.yaml"\n# "README.md"')
+    text = 'open("c.yaml"), "final.pt", 1'
+    edited = "train.py", "c.yaml", "db/d.h5", "x/97/a.n"
+    added = "shards/part1.csv", "images/fox/0.png"
+    unread = "out.json", "final.pt", "db/model.h5"
+    for name in (*edited, *unread, "shards/part0.csv", "images/cat/0.png",
+                 *(f"x/{i}/a.n" for i in range(10, 99))):
+        lab.write(f"work/{name}", text)
     write(lab, """
-        import pathlib, subprocess
+        import ctypes, glob, pathlib, subprocess
         DB = pathlib.Path("db")
         def objective(trial):
             subprocess.run(f"{sys.executable} train.py >out.json", shell=True)
-            os.stat(DB / "d.h5")
-            for path in pathlib.Path("shards").glob("*.csv"): path.read_text()
-            for i in range(10, 99): open(f"x/{i}.n").close()
+            ctypes.CDLL(None).open(bytes(DB / "d.h5"), 0), DB / "model.h5"
+            for path in pathlib.Path("shards").glob("part*.csv"): path.read_text()
+            for path in glob.glob("images/*/*.png"): open(path).close()
+            for i in range(10, 99): open(f"x/{i}/a.n").close()
             open(f"shards/{trial.number}.log", "w").close()
             if trial.number == 2: interrupt("once", 9)
             return 0
         optuna.create_study().optimize(objective, n_trials=3)
     """)
     tune(lab, status=-9)
-    edited = *names[:3], "x/97.n", "shards/1.csv"
-    for name in (*edited, "out.json", "README.md", "shards/notes.txt"):
-        lab.write(f"work/{name}", '"d.yaml"\n# "README.md"')
-    check_stop(lab, *names[:3], "x/*.n", "shards/*.csv")
-    for name in edited:
-        lab.write(f"work/{name}", '"c.yaml"\n# "README.md"')
-    os.unlink(lab.path("work/shards/1.csv"))
+    for name in (*edited, *unread, "shards/predictions.csv"):
+        lab.write(f"work/{name}", text.replace("1", "2"))
+    check_stop(lab, *edited[:3], "x/*/*.n")
+    for name in (*edited, *added):
+        lab.write(f"work/{name}", text)
+    check_stop(lab, "shards/part*.csv", "images/*/*.png")
+    for name in added:
+        os.unlink(lab.path("work", name))
     tune(lab)
 
 
@@ -495,7 +501,7 @@ def wrapped_functions_look_like_the_originals(lab):
         import multiprocessing
         from os import listdir, remove, system
         class Tools: ls = listdir
-        with multiprocessing.Pool(1) as pool: print(pool.map(system, ["exit 1"]))
+        with multiprocessing.get_context("fork").Pool(1) as pool: print(pool.map(system, ["exit 1"]))
         def objective(trial):
             note("scratch", Tools().ls("."))
             remove("scratch")
