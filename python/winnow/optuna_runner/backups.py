@@ -5,14 +5,17 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import glob
 import io
 import itertools
 import math
 import os
+import pathlib
 import shutil
-from collections.abc import Iterator
+import sys
+from collections.abc import Callable, Iterator
 
-from winnow._data_files import BLOCK_BYTES
+from winnow._data_files import BLOCK_BYTES, file_time, modified_time
 from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.state import Run
 
@@ -20,6 +23,9 @@ ENTRIES_MAX = 50_000
 DIRECTORY_ENTRIES_MAX = 5000  # So that a dataset leaves room for other directories.
 # The remaining files get hard links, which survive only their deletion or replacement.
 COPIED_BYTES_MAX = 1 << 28
+# After its last trial, a script may still close its files.
+CLOSING_S = 60
+_SQLITE_COMPANIONS = "-wal", "-shm", "-journal"
 
 
 def _entries(top: str, home: str) -> Iterator[os.DirEntry[str]]:
@@ -42,20 +48,48 @@ def _starts_with(path: str, other: str) -> bool:
     return True
 
 
+def _has_lost_rows(path: str, backup: str) -> bool | None:
+    """None unless the script may have it open in SQLite, whose bytes say little about its rows."""
+    if (sqlite3 := sys.modules.get("sqlite3")) is None:
+        return None
+    with io.FileIO(backup) as file:
+        if file.read(15) != b"SQLite format 3":
+            return None
+    with contextlib.suppress(sqlite3.Error), contextlib.closing(
+            sqlite3.connect(pathlib.Path(backup).absolute().as_uri(), timeout=0, uri=True)) as db:
+        tables = [name.replace('"', '""') for name, in db.execute(
+            "select name from sqlite_master where type = 'table' and name not like 'sqlite%'")]
+        db.execute("attach ? as now", [f"{pathlib.Path(path).as_uri()}?mode=rw"])
+        db.execute("begin immediate")  # It fails if the script has uncommitted changes.
+        return any(db.execute(f'select * from main."{name}" except select * from now."{name}"'
+                              ).fetchone() for name in tables)
+    return True
+
+
+def _time_filter(run: Run) -> Callable[[float], bool]:
+    """Whether trials may have written a file at that time."""
+    sweeps = [os.path.join(run.directory, name) for name in run.unfinished_sweeps]
+    was_aborted = any(glob.glob(glob.escape(one) + "/appends-[0-9a-f]*") for one in sweeps)
+    last = math.inf if was_aborted else CLOSING_S + max(map(os.path.getmtime, sweeps),
+                                                        default=math.inf)
+    calls = [(call.get("start", math.inf), call.get("end", last)) for call in run.record["calls"]]
+    return lambda time: any(start <= time <= end for start, end in calls) and not any(
+        start <= time < end for start, end in run.record.get("setups", []))
+
+
 class Backups:
     """Of the files below the working directory that were last written during a recorded call."""
 
     def __init__(self, run: Run, home: str) -> None:
-        self._top = os.getcwd()
+        self._run, self._top, self._started = run, os.getcwd(), file_time()
         self._directory = os.path.join(run.directory, f"backup-{os.urandom(3).hex()}")
         self._files: dict[str, os.stat_result] = {}
-        periods = [(call.get("start", math.inf), call.get("end", math.inf))
-                   for call in run.record["calls"]]
+        is_of_trials = _time_filter(run)
         for entry in itertools.islice(_entries(self._top, os.path.realpath(home)), ENTRIES_MAX):
             with contextlib.suppress(OSError):
-                if entry.is_file(follow_symlinks=False) and any(
-                        start <= entry.stat().st_mtime <= end for start, end in periods):
-                    self._files[entry.path] = entry.stat()
+                if entry.is_file(follow_symlinks=False) and is_of_trials(entry.stat().st_mtime):
+                    for path in {entry.path, entry.path.removesuffix("-wal")}:
+                        self._files[path] = os.stat(path)
         self._copy()
 
     def _backup_of(self, path: str) -> str:
@@ -77,26 +111,32 @@ class Backups:
         return os.path.exists(backup) and not (
             os.path.exists(path) and os.path.samefile(path, backup))
 
+    def _has_changed(self, path: str) -> bool:
+        return modified_time(path) != self._files[path].st_mtime
+
     def _has_lost_content(self, path: str) -> bool:
-        try:
-            now, before = os.stat(path), self._files[path]
-            if (now.st_mtime_ns, now.st_size) == (before.st_mtime_ns, before.st_size):
-                return False
-            if self._has_backup(path):
-                return not _starts_with(path, self._backup_of(path))
-            return now.st_size <= before.st_size
-        except OSError:
-            return True
+        with contextlib.suppress(OSError):
+            if not self._has_backup(path):
+                has_grown = os.path.getsize(path) > self._files[path].st_size
+                return self._has_changed(path) and not has_grown
+            if (has_lost := _has_lost_rows(path, backup := self._backup_of(path))) is not None:
+                return has_lost
+            return self._has_changed(path) and not _starts_with(path, backup)
+        return True
 
     def close(self, stores: tuple[str, ...]) -> None:
         """Keeps only the backups that are needed. The paths that start with one of `stores` belong
         to Optuna or MLflow."""
-        lost = {path for path in self._files
-                if not path.startswith(stores) and self._has_lost_content(path)}
+        own = [path for path in self._files
+               if not path.startswith(stores) and not path.endswith(_SQLITE_COMPANIONS)]
+        lost = set(filter(self._has_lost_content, own))
         saved = set(filter(self._has_backup, lost))
-        for path in self._files.keys() - saved:
+        for path in self._files.keys() - saved - {f"{one}-wal" for one in saved}:
             with contextlib.suppress(OSError):
                 os.unlink(self._backup_of(path))
+        if not any(map(self._has_changed, own)):  # Otherwise the next resume would miss those.
+            self._run.record.setdefault("setups", []).append((self._started, file_time()))
+            self._run.save()
         if not saved:
             shutil.rmtree(self._directory, ignore_errors=True)
         for paths, remedy in ((saved, f"is in '{os.path.relpath(self._directory, self._top)}'"),

@@ -3,6 +3,7 @@
 import importlib.util
 import os
 import shutil
+import sqlite3
 import subprocess
 import sys
 import textwrap
@@ -511,6 +512,28 @@ def wrapped_functions_look_like_the_originals(lab):
     """, interruptions=1)
 
 
+def databases_are_compared_by_their_rows(lab):
+    write(lab, """
+        import sqlite3
+        os.system("echo $$ >pid")
+        kept, cleared = databases = [sqlite3.connect(name) for name in ("kept.db", "cleared.db")]
+        cleared.execute("pragma journal_mode=wal")
+        for one in databases: one.execute("create table if not exists r(n)")
+        kept.executescript("insert into r values('start')")
+        cleared.execute("delete from r")
+        def objective(trial):
+            for one in databases: one.executescript(f"insert into r values({trial.number})")
+            if trial.number == 1: interrupt("once", 9)
+            return 0
+        time.sleep(0.1)
+        optuna.create_study().optimize(objective, n_trials=2)
+    """)
+    tune(lab, status=-9)
+    assert "changed or removed 'cleared.db';" in tune(lab)[2]
+    backup, = Path(lab.folder).rglob("backup-*/cleared.db")
+    equal(sqlite3.connect(backup).execute("select n from r").fetchall(), [(0,), (1,)])
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -523,4 +546,5 @@ else:
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_rerun_of_subprocesses_is_reported, a_large_variable_is_not_copied,
          indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
-         orphans_do_not_run_beside_the_rerun, wrapped_functions_look_like_the_originals)
+         orphans_do_not_run_beside_the_rerun, wrapped_functions_look_like_the_originals,
+         databases_are_compared_by_their_rows)
