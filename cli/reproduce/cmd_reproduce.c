@@ -26,6 +26,7 @@
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "core/suggest/suggest.h"
+#include "core/work_files.h"
 #include "package/blob.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
@@ -462,6 +463,11 @@ static void locate_files(const struct reproduction *repro)
     struct err err = { 0 };
     if (look_open(&repro->where, &look, &err) == ERR_OK
         && look_ask(look, "show", "ref", repro->new_id, &sweep, &err) == ERR_OK) {
+        const char *changed =
+            json_str(json_object_get(sweep, "tags"), TAG_FILES_CHANGED);
+        if (changed != NULL) {
+            output_say("%s", changed);
+        }
         kept_files_warn_replaced(sweep);
         kept_files_warn(look, &repro->where, sweep);
         kept_files_locate(look, &repro->where, sweep, json_text(sweep, "name"), &out);

@@ -105,6 +105,8 @@ def changed_data_is_reported(lab):
     equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
     assert "all repeats gave 196, but its first run 194" in errors, errors
     assert "changed_data" in lab.json("show", "last")["warnings"]
+    errors = lab.winnow("reproduce", "last/0", "--http", "none", status=1).err
+    equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
 
 
 if importlib.util.find_spec("optuna") is None:
