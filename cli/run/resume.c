@@ -102,8 +102,9 @@ int resume_sweep(const struct opts *opts,
     }
     if (sweep_id_out == NULL
         && strstr(json_text(shown, "text"), OPTUNA_RUNNER) != NULL) {
-        output_say("these trials run without their script's callbacks and timeout, and "
-                   "a script that has ended does not get their results; the same "
+        output_say("these trials run without their script's callbacks, timeout and "
+                   "changed variables, so they may overwrite its best model, and a "
+                   "script that has ended does not get their results; the same "
                    "winnow optuna command continues its study");
     }
     config.workers.cache_dir = cache_dir;

@@ -32,9 +32,8 @@ struct stored {
     bool is_matrix;      /* its oldest cell stands for it */
     bool only_command;   /* compare only the scripts that the command names */
     bool only_restored;  /* only the texts that reruns of an Optuna script get back */
-    char
-        *current_mark; /* path of its OPTUNA_CURRENT_MARK; NULL: it has no such texts */
-    bool lacks_files;  /* a compared revision's package omits files, or it has none */
+    char *optuna_dir;    /* has its OPTUNA_INPUT_LIST; NULL: none does */
+    bool lacks_files;    /* a compared revision's package omits files, or it has none */
 };
 
 /* A revision whose trials run in a directory. */
@@ -52,7 +51,7 @@ static void stored_fini(struct stored *stored)
     json_decref(stored->revisions);
     json_decref(stored->changed);
     code_use_fini(&stored->use);
-    mem_free(stored->current_mark);
+    mem_free(stored->optuna_dir);
 }
 
 static bool stored_read(const char *home, const char *sweep, struct stored *stored)
@@ -285,8 +284,8 @@ compare_inputs(struct stored *stored, const struct version *version, const char 
     AUTO_JSON json_t *inputs = json_load_file(has_texts ? list : modules, 0, NULL);
     const char *name = NULL;
     const json_t *input = NULL;
-    if (has_texts && stored->current_mark == NULL) {
-        stored->current_mark = mem_take(&mark);
+    if (has_texts && stored->optuna_dir == NULL) {
+        stored->optuna_dir = mem_strdup(dir);
     }
     json_object_foreach(inputs, name, input)
     {
@@ -396,12 +395,13 @@ enum err_code project_select_texts(const struct where *where,
         where->connect == NULL
             ? list_changes(where->home, sweep, PROJECT_LAST_REVISION, &stored)
             : NULL;
-    *has_texts_out = stored.current_mark != NULL;
-    if (stored.current_mark == NULL) {
+    *has_texts_out = stored.optuna_dir != NULL;
+    if (stored.optuna_dir == NULL) {
         return ERR_OK;
     }
+    AUTO_FREE char *mark = fsx_path_join(stored.optuna_dir, OPTUNA_CURRENT_MARK);
     if (current) {
-        return fsx_write_atomic(stored.current_mark, "", 0, 0600, err);
+        return fsx_write_atomic(mark, "", 0, 0600, err);
     }
     if (files != NULL && where->warn != NULL) {
         where->warn(
@@ -409,9 +409,35 @@ enum err_code project_select_texts(const struct where *where,
             "get the stored files; --current uses the changed ones",
             files);
     }
-    return unlink(stored.current_mark) == 0 || errno == ENOENT
+    return unlink(mark) == 0 || errno == ENOENT
                ? ERR_OK
-               : err_set_errno(err, errno, "cannot remove '%s'", stored.current_mark);
+               : err_set_errno(err, errno, "cannot remove '%s'", mark);
+}
+
+enum err_code project_check_script(const char *home, const char *sweep, struct err *err)
+{
+    CLEANUP(stored_fini) struct stored stored = { .only_restored = true };
+    mem_free(list_changes(home, sweep, PROJECT_LAST_REVISION, &stored));
+    const char *state = json_text(stored.sweep, "state");
+    if (stored.optuna_dir == NULL
+        || (strcmp(state, "running") != 0 && strcmp(state, "paused") != 0)) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *stateful = fsx_path_join(stored.optuna_dir, "stateful");
+    AUTO_FREE char *ended = fsx_path_join(stored.optuna_dir, "ended");
+    AUTO_STRBUF struct strbuf pid = STRBUF_INIT(JSON_BYTES_MAX);
+    if (fsx_exists(ended) || fsx_read_file(stateful, &pid, NULL) != ERR_OK) {
+        return ERR_OK;
+    }
+    AUTO_FREE char *process = fsx_path_join("/proc", strbuf_cstr(&pid));
+    if (fsx_exists(process)) {
+        return ERR_OK; /* the script is running, and takes those trials */
+    }
+    return err_set(err, ERR_STATE,
+                   "the sweep's remaining trials need their script's variables, and "
+                   "might overwrite the best model without them; first finish it with "
+                   "the same winnow optuna command, or end it with winnow stop %.8s",
+                   json_text(stored.sweep, "id"));
 }
 
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms)

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The data files that an objective reads, which identify its results as its code does.
 
-A file that changes during the search is an output. A group, such as `data/*/*.png`, stands for files
-that were listed or are too many.
+A file that changes during the search is an output. A group, such as `data/*/*.png`, stands for
+files that were listed or are too many.
 """
 from __future__ import annotations
 
@@ -16,7 +16,6 @@ import stat
 import time
 import zlib
 from collections.abc import Iterable, Mapping
-from typing import Any
 
 FILES_MAX = 50
 BLOCK_BYTES = 1 << 18

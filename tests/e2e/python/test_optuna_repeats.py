@@ -109,9 +109,29 @@ def changed_data_is_reported(lab):
     equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
 
 
+def an_interrupted_script_keeps_its_best_model(lab):
+    lab.write("tune.py", """import optuna
+best = 9
+def objective(trial):
+    global best
+    if trial.number < best:
+        best = trial.number
+        open("best.pt", "w").write(str(best))
+    return trial.number + trial.suggest_float("x", 0, 1)
+def interrupt(study, trial): raise KeyboardInterrupt
+optuna.create_study().optimize(objective, n_trials=4, callbacks=[interrupt])
+""")
+    lab.winnow("optuna", "--http", "none", PYTHON, "tune.py", status=130)
+    assert "winnow stop" in lab.winnow(*CONFIRM, "2", status=1).err
+    lab.winnow("stop", "last")
+    lab.winnow(*CONFIRM, "2")
+    equal((lab.lines("best.pt"), lab.counts("last")["finished"]), (["0"], 1))
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(repeats_read_the_stored_text, private_and_outside_files_are_not_stored,
          the_module_list_of_earlier_releases_counts,
-         scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported)
+         scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported,
+         an_interrupted_script_keeps_its_best_model)

@@ -502,7 +502,8 @@ def wrapped_functions_look_like_the_originals(lab):
         import multiprocessing
         from os import listdir, remove, system
         class Tools: ls = listdir
-        with multiprocessing.get_context("fork").Pool(1) as pool: print(pool.map(system, ["exit 1"]))
+        with multiprocessing.get_context("fork").Pool(1) as pool:
+            print(pool.map(system, ["exit 1"]))
         def objective(trial):
             note("scratch", Tools().ls("."))
             remove("scratch")
