@@ -132,11 +132,12 @@ static int64_t scan_file(struct code_watch *watch, size_t i)
     int64_t stat_ns = clock_mono().ns - begun.ns;
     if (!file->is_output && memcmp(&stamp, &file->stamp, sizeof stamp) != 0) {
         bool is_read = code_use_add_file(&watch->use, path, &file->hash);
-        is_read |= hash_in_use(watch, watch->paths.ptr[i], &file->hash);
-        file->hash.hex[is_read ? CODE_DIGEST_LEN : 0] = '\0';
+        bool is_loaded = hash_in_use(watch, watch->paths.ptr[i], &file->hash);
+        file->hash.hex[is_read || is_loaded ? CODE_DIGEST_LEN : 0] = '\0';
         file->stamp = stamp;
         file->changed = watch->latest.scan;
-        if (watch->is_in_place && file->suspect_since == 0 && may_be_output(watch, i)) {
+        if (watch->is_in_place && !is_loaded && file->suspect_since == 0
+            && may_be_output(watch, i)) {
             file->suspect_since = file->changed;
         }
     }

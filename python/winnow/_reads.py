@@ -95,7 +95,7 @@ class _Uses:
             path.startswith(self._directory + os.sep) or not os.access(path, os.X_OK))
 
     def add_named(self, names: Iterable[str]) -> None:
-        for path in set(map(os.path.abspath, names)) - self._watch.watches.keys():
+        for path in {os.path.abspath(name) for name in names} - self._watch.watches.keys():
             if os.getpid() == self._pid and self._may_be_input(path) and self._should_watch(path):
                 self._watch.add(path)
 
@@ -182,7 +182,7 @@ def named_files(strings: Iterable[str]) -> list[str]:
 
 def _file_pattern(names: list[str]) -> str:
     """The common letters of a few files, as in `part*.csv`, keep outputs out of their group."""
-    prefix = re.split(r"\d", os.path.commonprefix(list(map(os.path.basename, names))))[0]
+    prefix = re.split(r"\d", os.path.commonprefix([os.path.basename(name) for name in names]))[0]
     is_useful = len(names) <= FILES_MAX and "." not in prefix
     return f"{prefix if is_useful else ''}*{os.path.splitext(names[0])[1]}"
 

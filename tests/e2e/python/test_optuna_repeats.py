@@ -124,6 +124,7 @@ optuna.create_study().optimize(objective, n_trials=4, callbacks=[interrupt])
     lab.winnow("optuna", "--http", "none", PYTHON, "tune.py", status=130)
     assert "winnow stop" in lab.winnow(*CONFIRM, "2", status=1).err
     lab.winnow("stop", "last")
+    lab.winnow("edit", "last", "--resume", "--set", "budget.trials=1")
     lab.winnow(*CONFIRM, "2")
     equal((lab.lines("best.pt"), lab.counts("last")["finished"]), (["0"], 1))
 
