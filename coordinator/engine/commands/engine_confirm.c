@@ -24,15 +24,20 @@ static uint32_t usable_runs(const struct trial *trial)
     return runs;
 }
 
-static enum err_code
-check(const struct sweep *sweep, struct trial *const *best, size_t len, struct err *err)
+static enum err_code check(const struct engine *engine,
+                           const struct sweep *sweep,
+                           struct trial *const *best,
+                           size_t len,
+                           struct err *err)
 {
     const char *name = sweep->spec->name;
     if (sweep->misfit) {
         return err_set(err, ERR_STATE,
                        "the stored events of sweep '%s' are inconsistent", name);
     }
-    if (sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED) {
+    enum sweep_end end = SWEEP_END_NONE;
+    if ((sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED)
+        && !sweep_has_used_up(engine, sweep, &sweep->spec->budget, &end)) {
         return err_set(
             err, ERR_STATE,
             "sweep '%s' is %s, and confirming would resume its search: finish it first "
@@ -119,7 +124,7 @@ void engine_on_confirm(struct engine *engine,
     size_t len = 0;
     AUTO_FREE struct trial **best = NULL;
     if (pick(sweep, &steer->confirm, &best, &len, &err) != ERR_OK
-        || check(sweep, best, len, &err) != ERR_OK) {
+        || check(engine, sweep, best, len, &err) != ERR_OK) {
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
         return;
     }
