@@ -67,7 +67,7 @@ enum err_code project_select_texts(const struct where *where,
                                    bool *has_texts_out,
                                    struct err *err) MUST_USE;
 
-/* Fails for an unfinished sweep of an Optuna script whose variables trials have
+/* Fails for an interrupted sweep of an Optuna script whose variables trials have
  * changed. */
 enum err_code
 project_check_script(const char *home, const char *sweep, struct err *err) MUST_USE;

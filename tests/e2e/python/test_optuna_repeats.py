@@ -109,24 +109,36 @@ def changed_data_is_reported(lab):
     equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
 
 
+def follow_advice_and_confirm(lab):
+    lab.winnow(*lab.winnow(*CONFIRM, "2", status=1).err.rpartition("with winnow ")[2].split())
+    lab.winnow(*CONFIRM, "2")
+    equal(lab.json("best")["runs"], 3)
+
+
 def an_interrupted_script_keeps_its_best_model(lab):
-    lab.write("tune.py", """import optuna
+    lab.write("tune.py", """import optuna, os
 best = 9
 def objective(trial):
     global best
+    if trial.number == 1 and best == 0:
+        os.kill(os.getppid(), 9), os.kill(os.getpid(), 9)
     if trial.number < best:
         best = trial.number
         open("best.pt", "w").write(str(best))
     return trial.number + trial.suggest_float("x", 0, 1)
-def interrupt(study, trial): raise KeyboardInterrupt
-optuna.create_study().optimize(objective, n_trials=4, callbacks=[interrupt])
+optuna.create_study().optimize(objective, n_trials=4)
 """)
-    lab.winnow("optuna", "--http", "none", PYTHON, "tune.py", status=130)
-    assert "winnow stop" in lab.winnow(*CONFIRM, "2", status=1).err
-    lab.winnow("stop", "last")
-    lab.winnow("edit", "last", "--resume", "--set", "budget.trials=1")
-    lab.winnow(*CONFIRM, "2")
+    lab.winnow("optuna", "--http", "none", PYTHON, "tune.py", status=-9)
+    follow_advice_and_confirm(lab)
     equal((lab.lines("best.pt"), lab.counts("last")["finished"]), (["0"], 1))
+
+
+def a_study_with_a_timeout_can_be_confirmed(lab):
+    run(lab, """
+        optuna.create_study().optimize(lambda trial: trial.suggest_float("x", 0, 1), timeout=0.001)
+    """, slots=1)
+    follow_advice_and_confirm(lab)
+    equal(lab.counts("last")["finished"], 1)
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -135,4 +147,4 @@ else:
     main(repeats_read_the_stored_text, private_and_outside_files_are_not_stored,
          the_module_list_of_earlier_releases_counts,
          scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported,
-         an_interrupted_script_keeps_its_best_model)
+         an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed)
