@@ -9,6 +9,7 @@ from __future__ import annotations
 import collections
 import contextlib
 import ctypes
+import fnmatch
 import os
 import re
 import struct
@@ -33,7 +34,8 @@ MODULE_ENDINGS = ".py", ".pyc"
 
 _SYSTEM = ("/etc/", "/proc/", "/sys/", "/usr/lib/", "/usr/share/",
            os.path.dirname(os.__file__) + os.sep)
-_EVENTS = {"open", "os.listdir", "os.scandir", "os.system", "subprocess.Popen"}
+_EVENTS = {"open", "os.listdir", "os.scandir", "os.system", "subprocess.Popen", "glob.glob",
+           "pathlib.Path.glob"}
 _WORD = r"[\w./+-]+"
 _WORDS_IN_SCRIPTS = {".sh": _WORD, ".py": f"""["']({_WORD})["']"""}
 _IN_OPEN_ONCE = 0x80000020  # IN_OPEN | IN_ONESHOT
@@ -82,6 +84,7 @@ class _Uses:
         self._count = 0
         self._pid = os.getpid()
         self.listed: set[str] = set()
+        self.globs: set[str] = set()  # Their last parts.
 
     def add_opened(self, name: Any) -> None:
         self._count += 1
@@ -103,7 +106,7 @@ class _Uses:
         paths = {path for path in self._opened.copy() if not path.endswith(MODULE_ENDINGS)}
         paths.update(filter(self._may_be_input, self._watch.close()))
         names = _data_names(paths, self._directory)
-        groups = _groups(names, set(_data_names(self.listed, self._directory)))
+        groups = _groups(names, set(_data_names(self.listed, self._directory)), self.globs)
         return groups[:FILES_MAX] + names[:FILES_MAX]
 
 
@@ -122,6 +125,13 @@ class _Reads:
         for uses in self.watchers.copy():
             _add_path(uses.listed, directory or ".")
 
+    def note_glob(self, pattern: Any) -> None:
+        """A group has no wildcard but `*`."""
+        name = re.sub(r"\[.+?\]|\?", "*", os.path.basename(os.fsdecode(pattern)))
+        for uses in self.watchers.copy():
+            if "*" in name and len(uses.globs) < FILES_MAX:
+                uses.globs.add(name)
+
     def note_command(self, command: Any, directory: Any = None) -> None:
         for uses in self.watchers.copy():
             with contextlib.suppress(OSError, TypeError):  # The call itself reports those.
@@ -138,6 +148,8 @@ class _Reads:
                 self.note_command(args[1], args[2])
             elif event == "os.system":
                 self.note_command(args[0])
+            elif event.endswith(".glob"):
+                self.note_glob(args[0] if event == "glob.glob" else args[1])
             elif event != "open" and "importlib" not in sys._getframe(1).f_code.co_filename:
                 self.note_listing(args[0])
 
@@ -180,19 +192,20 @@ def named_files(strings: Iterable[str]) -> list[str]:
     return _data_names({os.path.abspath(name) for name in names if os.path.isfile(name)}, ".")
 
 
-def _file_pattern(names: list[str]) -> str:
-    """The common letters of a few files, as in `part*.csv`, keep outputs out of their group."""
-    prefix = re.split(r"\d", os.path.commonprefix([os.path.basename(name) for name in names]))[0]
-    is_useful = len(names) <= FILES_MAX and "." not in prefix
-    return f"{prefix if is_useful else ''}*{os.path.splitext(names[0])[1]}"
+def _file_pattern(names: list[str], globs: set[str]) -> str:
+    """The objective's own, such as `train*.csv`, keeps other files out of the group."""
+    extension = os.path.splitext(names[0])[1]
+    fitting = [one for one in sorted(globs) if one.endswith(extension) and all(
+        fnmatch.fnmatch(os.path.basename(name), one) for name in names)]
+    return min(fitting, key=len, default=f"*{extension}")
 
 
-def _groups(names: list[str], listed: set[str]) -> list[str]:
+def _groups(names: list[str], listed: set[str], globs: set[str]) -> list[str]:
     members = collections.defaultdict(list)
     for name in names:
         members[os.path.dirname(name), os.path.splitext(name)[1]].append(name)
     left_out = set(names[FILES_MAX:])
-    level = {(directory, f"*{extension}"): _file_pattern(own)
+    level = {(directory, f"*{extension}"): _file_pattern(own, globs)
              for (directory, extension), own in members.items()
              if (directory or ".") in listed or own[-1] in left_out}
     for _ in range(GROUP_DEPTH_MAX):

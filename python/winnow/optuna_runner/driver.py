@@ -20,8 +20,9 @@ from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
 from winnow.optuna_runner import agent, seeds
 from winnow.optuna_runner.codec import Codec
-from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs, observe_reads
+from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
+from winnow.optuna_runner.read_hooks import observe_reads
 from winnow.optuna_runner.resumed_files import ResumedFiles
 from winnow.optuna_runner.resumed_studies import ResumedStudies
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refused, after_import,

@@ -6,21 +6,16 @@ from __future__ import annotations
 
 import contextlib
 import fnmatch
-import functools
-import glob
 import hashlib
 import importlib.machinery
 import io
 import json
 import os
-import pathlib
-import subprocess
-import sys
 from collections.abc import Iterable, Mapping
 from typing import Any
 
 from winnow._data_files import modified_time
-from winnow._reads import MODULE_ENDINGS, READS, may_be_data
+from winnow._reads import MODULE_ENDINGS, may_be_data
 from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles
@@ -49,44 +44,6 @@ def _is_private(name: str) -> bool:
 def _text_version(name: str, text: str) -> str | dict[str, str]:
     """Only the project's own files are copied into the home."""
     return hashlib.sha256(text.encode()).hexdigest() if name.startswith("../") else {"text": text}
-
-
-def observe_reads(files: OpenFiles) -> None:
-    """Replaces the audit hook, which Python also calls for every `id()`: 100,000 times while
-    scikit-learn fits a small forest."""
-    def on_open(file: Any, _is_new: bool) -> None:
-        if not file.writable():
-            READS.note(file.name)
-
-    def open_descriptor(original: Any, path: Any, flags: int, *args: Any, **kwargs: Any) -> Any:
-        if not flags & os.O_ACCMODE:
-            READS.note(path)
-        return original(path, flags, *args, **kwargs)
-
-    def list_directory(original: Any, path: Any = None) -> Any:
-        READS.note_listing(path)
-        return original(path)
-
-    def system(original: Any, command: Any) -> Any:
-        READS.note_command(command)
-        return original(command)
-
-    @functools.wraps(start := subprocess.Popen.__init__)
-    def start_process(process: Any, args: Any, *others: Any, **options: Any) -> None:
-        READS.note_command(args, options.get("cwd"))
-        start(process, args, *others, **options)
-
-    files.observers["reads"], READS.is_observed = on_open, True
-    for name, function in (("open", open_descriptor), ("system", system),
-                           ("listdir", list_directory), ("scandir", list_directory)):
-        wrap_function(os, name, function)
-    setattr(subprocess.Popen, "__init__", start_process)
-    # These have kept the original for pathlib, until Python 3.10 and in 3.13.
-    for owner in getattr(pathlib, "_NormalAccessor", None), getattr(glob, "_StringGlobber", None):
-        if owner is not None:
-            wrap_function(owner, "scandir", list_directory)
-    if "bz2" in sys.modules:  # It has kept the original.
-        setattr(sys.modules["bz2"], "_builtin_open", open)
 
 
 class LoadedFiles:

@@ -429,9 +429,9 @@ def a_large_variable_is_not_copied(lab):
 def indirectly_read_data_counts(lab):
     text = 'open("c.yaml"), "final.pt", 1'
     edited = "train.py", "c.yaml", "db/d.h5", "x/97/a.n"
-    added = "shards/part1.csv", "images/fox/0.png"
+    added = "shards/part1.csv", "images/fox/0.png", "years/costs.txt"
     unread = "out.json", "final.pt", "db/model.h5"
-    for name in (*edited, *unread, "shards/part0.csv", "images/cat/0.png",
+    for name in (*edited, *unread, "shards/part0.csv", "images/cat/0.png", "years/sales1.txt",
                  *(f"x/{i}/a.n" for i in range(10, 99))):
         lab.write(f"work/{name}", text)
     write(lab, """
@@ -442,6 +442,7 @@ def indirectly_read_data_counts(lab):
             ctypes.CDLL(None).open(bytes(DB / "d.h5"), 0), DB / "model.h5"
             for path in pathlib.Path("shards").glob("part*.csv"): path.read_text()
             for path in glob.glob("images/*/*.png"): open(path).close()
+            for path in glob.glob("years/*.txt"): open(path).close()
             for i in range(10, 99): open(f"x/{i}/a.n").close()
             open(f"shards/{trial.number}.log", "w").close()
             if trial.number == 2: interrupt("once", 9)
@@ -454,7 +455,7 @@ def indirectly_read_data_counts(lab):
     check_stop(lab, *edited[:3], "x/*/*.n")
     for name in (*edited, *added):
         lab.write(f"work/{name}", text)
-    check_stop(lab, "shards/part*.csv", "images/*/*.png")
+    check_stop(lab, "shards/part*.csv", "images/*/*.png", "years/*.txt")
     for name in added:
         os.unlink(lab.path("work", name))
     tune(lab)
