@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Resuming Optuna scripts whose files are used by subprocesses and native libraries."""
+import importlib.util
+import os
+import sqlite3
+import sys
+from pathlib import Path
+
+from lab import equal, main, repo
+
+sys.path.insert(0, repo("tests", "peers"))
+from optuna_resuming import check_exact, check_stop, files, tune, write  # noqa: E402
+
+
+def indirectly_read_data_counts(lab):
+    text = 'open("c.yaml"), "final.pt", 1'
+    edited = "train.py", "c.yaml", "db/d.h5", "x/97/a.n"
+    added = "shards/part1.csv", "images/fox/0.png", "years/costs.txt"
+    unread = "out.json", "final.pt", "db/model.h5"
+    for name in (*edited, *unread, "shards/part0.csv", "images/cat/0.png", "years/sales1.txt",
+                 *(f"x/{i}/a.n" for i in range(10, 99))):
+        lab.write(f"work/{name}", text)
+    write(lab, """
+        import ctypes, glob, pathlib, subprocess
+        DB = pathlib.Path("db")
+        def objective(trial):
+            subprocess.run(f"{sys.executable} train.py >out.json", shell=True)
+            ctypes.CDLL(None).open(bytes(DB / "d.h5"), 0), DB / "model.h5"
+            for path in pathlib.Path("shards").glob("part*.csv"): path.read_text()
+            for path in glob.glob("images/*/*.png"): open(path).close()
+            for path in glob.glob("years/*.txt"): open(path).close()
+            for i in range(10, 99): open(f"x/{i}/a.n").close()
+            open(f"shards/{trial.number}.log", "w").close()
+            if trial.number == 2: interrupt("once", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3)
+    """)
+    tune(lab, status=-9)
+    for name in (*edited, *unread, "shards/predictions.csv"):
+        lab.write(f"work/{name}", text.replace("1", "2"))
+    check_stop(lab, *edited[:3], "x/*/*.n")
+    for name in (*edited, *added):
+        lab.write(f"work/{name}", text)
+    check_stop(lab, "shards/part*.csv", "images/*/*.png", "years/*.txt")
+    for name in added:
+        os.unlink(lab.path("work", name))
+    tune(lab)
+
+
+def writes_of_libraries_leave_a_backup(lab):
+    write(lab, """
+        import sqlite3
+        os.system("rm -rf out; mkdir out; echo start >>log")
+        database = sqlite3.connect("r.db", isolation_level=None)
+        database.executescript("drop table if exists r; create table r(n)")
+        def objective(trial):
+            database.execute("insert into r values(?)", [trial.number])
+            for name in "out/model", "log", "untouched": note(name, trial.number)
+            if trial.number == 1: interrupt("once")
+            return 0
+        study = optuna.create_study(storage="sqlite:///s.db")
+        study.set_user_attr("pid", os.getpid())
+        study.optimize(objective, n_trials=3)
+    """)
+    tune(lab, status=130)
+    before = files(lab.path("work"))
+    assert "changed or removed 'out/model', 'r.db';" in tune(lab)[2]
+    backup, = Path(lab.folder).rglob("backup-*")
+    equal(files(backup), {name: before[name] for name in ("out/model", "r.db")})
+
+
+def databases_are_compared_by_their_rows(lab):
+    write(lab, """
+        import sqlite3
+        os.system("echo $$ >pid")
+        kept, cleared = databases = [sqlite3.connect(name) for name in ("kept.db", "cleared.db")]
+        cleared.execute("pragma journal_mode=wal")
+        for one in databases: one.execute("create table if not exists r(n)")
+        kept.executescript("insert into r values('start')")
+        cleared.execute("delete from r")
+        def objective(trial):
+            for one in databases: one.executescript(f"insert into r values({trial.number})")
+            if trial.number == 1: interrupt("once", 9)
+            return 0
+        time.sleep(0.1)
+        optuna.create_study().optimize(objective, n_trials=2)
+    """)
+    tune(lab, status=-9)
+    assert "changed or removed 'cleared.db';" in tune(lab)[2]
+    backup, = Path(lab.folder).rglob("backup-*/cleared.db")
+    equal(sqlite3.connect(backup).execute("select n from r").fetchall(), [(0,), (1,)])
+
+
+def orphans_do_not_run_beside_the_rerun(lab):
+    write(lab, """
+        import fcntl, subprocess
+        def objective(trial):
+            fcntl.flock(lock := open("lock", "w"), fcntl.LOCK_EX)
+            child = subprocess.Popen(["sleep", "900"], stdin=lock)
+            interrupt("once", 9)
+            return child.kill() or 0
+        optuna.create_study().optimize(objective, n_trials=1)
+    """)
+    tune(lab, status=-9)
+    tune(lab)
+    equal(lab.counts("last")["finished"], 1)
+
+
+def a_rerun_of_subprocesses_is_reported(lab):
+    for name, call in ("shell", "os.system('echo >>log')"), ("plain", "pass"):
+        write(lab, f"""
+            def objective(trial):
+                {call}
+                if trial.number == 1: interrupt({name!r}, 9)
+                return 0
+            optuna.create_study().optimize(objective, n_trials=3)
+        """)
+        errors = tune(lab, status=-9)[2] + tune(lab)[2]
+        equal(errors.count("subprocesses"), int(name == "shell"), errors)
+        equal("/1 was interrupted and ran again" in errors, name == "shell", errors)
+
+
+def wrapped_functions_look_like_the_originals(lab):
+    check_exact(lab, """
+        import multiprocessing
+        from os import listdir, remove, system
+        class Tools: ls = listdir
+        with multiprocessing.get_context("fork").Pool(1) as pool:
+            print(pool.map(system, ["exit 1"]))
+        def objective(trial):
+            note("scratch", Tools().ls("."))
+            remove("scratch")
+            return interrupt("once") or 0
+        optuna.create_study().optimize(objective, n_trials=2)
+        print(remove.__name__)
+    """, interruptions=1)
+
+
+if importlib.util.find_spec("optuna") is None:
+    print("skipped: python3-optuna is not installed")
+else:
+    main(indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
+         databases_are_compared_by_their_rows, orphans_do_not_run_beside_the_rerun,
+         a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals)
