@@ -29,6 +29,7 @@ from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refuse
                                          find_module, notify, optimize_arguments, quoted,
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import OpenFiles
+from winnow.optuna_runner.snapshot import UNPICKLABLE
 from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
 from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
@@ -130,6 +131,13 @@ class Driver:
         except (SyntaxError, ValueError) as error:
             raise Refused(f"cannot run '{self.argv[0]}': {error}") from None
 
+    def _known_obstacle(self) -> CannotResume | None:
+        """Then the script need not start, and so cannot change a file."""
+        names = [name for call in self.run.record["calls"] if not call["done"]
+                 for name in call.get("unpicklable", [])]
+        reason = f"the trials changed {quoted(names)}, which {UNPICKLABLE}"
+        return CannotResume(reason) if names and self.is_exact else None
+
     def open_run(self) -> None:
         changed = changed_files(self.run.record.get("files", {}))
         if changed and self.run.unfinished_sweeps and not self.options.new:
@@ -145,6 +153,8 @@ class Driver:
         if self.run.record["calls"] and self.options.study_only:
             self.run.record["study_only"] = True  # For a detached script, which has other options.
             self.run.save()
+        if obstacle := self._known_obstacle():
+            raise obstacle
         if self.run.record["calls"] and not self.options.quiet:
             notify(f"resuming the unfinished run of '{self.argv[0]}'; --new starts again")
         for name in self.run.changed_environment() if self.run.record["calls"] else ():
@@ -323,7 +333,9 @@ class Driver:
             with self.after_interrupt:
                 status = self._run_script()
         except KeyboardInterrupt:
-            if self.run.record["calls"]:
+            if obstacle := self._known_obstacle():
+                notify(f"interrupted; the same command {obstacle.message}")
+            elif self.run.record["calls"]:
                 notify("interrupted; run the same command again to resume")
             return 130
         finally:

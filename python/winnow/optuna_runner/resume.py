@@ -186,7 +186,10 @@ class CallRecord:
 
     def save(self, progress: dict[str, Any], is_last: bool) -> None:
         self._driver.open_files.flush()
-        self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
+        lost = self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
+        if lost != self.stored.get("unpicklable", []):
+            self.stored["unpicklable"] = lost
+            self._run.save()
         if self._snapshot.has_changes:  # For project_check_script.
             files = SweepDirectory(os.path.join(self._run.directory, self.stored["sweeps"][-1]))
             if read_text(files.path("stateful")) != (pid := str(os.getpid())):

@@ -25,6 +25,7 @@ TIME_SHARE_MAX = 0.02
 CHECK_S_MAX = 0.0002
 SAVE_S_MAX = 0.05
 OFFSET_BYTES = 8
+UNPICKLABLE = "cannot be pickled"
 
 _CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
 
@@ -142,18 +143,21 @@ class Snapshot:
                 start = time.monotonic()
                 variable.check()
                 if variable.has_changed:
-                    saved[name] = guarded(self._write, variable, file, default="cannot be pickled")
+                    saved[name] = guarded(self._write, variable, file, default=UNPICKLABLE)
                 variable.visited_at = time.monotonic()
                 variable.cost_s = variable.visited_at - start
             elif variable.has_changed:
                 saved[name] = "is too large to be saved after every trial"
         return saved
 
-    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> None:
+    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> list[str]:
+        """Returns the changed variables that cannot be pickled."""
         with open(path + ".new", "wb") as file:
-            index = {**progress, "variables": self._write_changed(file, is_last)}
+            saved = self._write_changed(file, is_last)
+            index = {**progress, "variables": saved}
             file.write(pickle.dumps(index) + file.tell().to_bytes(OFFSET_BYTES, "big"))
         os.replace(file.name, path)
+        return [name for name, entry in saved.items() if entry is UNPICKLABLE]
 
     def _restore(self, path: str, name: str, digest: str, is_in_place: bool, offset: int) -> None:
         variable = self._variables.get(name)

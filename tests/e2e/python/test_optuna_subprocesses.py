@@ -136,9 +136,26 @@ def wrapped_functions_look_like_the_originals(lab):
     """, interruptions=1)
 
 
+def a_known_obstacle_stops_before_the_setup(lab):
+    write(lab, """
+        os.system("rm -f table")
+        model = None
+        def objective(trial):
+            global model
+            model = lambda: 0
+            note("table", trial.number)
+            return interrupt("once") or 0
+        optuna.create_study().optimize(objective, n_trials=2)
+    """)
+    assert "--study-only" in tune(lab, status=130)[2]
+    check_stop(lab, "'model', which cannot be pickled")
+    assert "changes to 'model' are not restored" in tune(lab, "--study-only")[2]
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
          databases_are_compared_by_their_rows, orphans_do_not_run_beside_the_rerun,
-         a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals)
+         a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
+         a_known_obstacle_stops_before_the_setup)
