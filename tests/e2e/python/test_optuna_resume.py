@@ -9,6 +9,7 @@ from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
 from optuna_resuming import check_exact, check_stop, files, tune, write  # noqa: E402
+from optuna_runner import PYTHON  # noqa: E402
 
 
 def variables_come_back(lab):
@@ -163,7 +164,9 @@ def edits_stop_it(lab):
     lab.write("work/data/train.csv", "1")
     lab.write("work/config.json", '{"epochs": 100}')
     check_stop(lab, "'config' has another value")
-    equal(tune(lab, "--study-only")[1], "100 [1.0, 1.0, 1.0]\n")
+    done = lab.start("optuna", "--http", "none", "--study-only", PYTHON, "tune.py",
+                     within=("env", "-C", lab.path("work")))
+    equal((done.wait(), done.out()), (0, "100 [1.0, 1.0, 1.0]\n"))
 
 
 def what_is_lost_stops_it(lab):
