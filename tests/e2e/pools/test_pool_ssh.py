@@ -182,10 +182,13 @@ def test_everyday_configuration(lab):
   LocalForward 127.0.0.1:{busy.getsockname()[1]} 127.0.0.1:22
   ExitOnForwardFailure yes
 """)
+        # The host prints text before and after each command.
+        profile = lab.write(site.hosts[0].home + "/.bashrc", "echo hello; trap 'echo bye' EXIT")
         # Logins come and go on the shared connection meanwhile.
         project(lab, "sleep 3; echo loss=1", more="")
         equal(start(lab, "inner").wait(), 0, "exit status")
         equal([trial["attempts"] for trial in lab.json("trials", "hosts")], [1], "attempts")
+        os.unlink(profile)
 
 
 def test_address_with_user_and_port(lab):
