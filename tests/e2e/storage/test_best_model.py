@@ -189,7 +189,7 @@ def test_quota_while_worse_models_are_being_hashed(lab: Lab) -> None:
 def test_refused_files_survive_gc_and_are_stored_later(lab: Lab) -> None:
     write_sweep(lab, MODEL, (1,))
     result = lab.winnow(*RUN, "--artifact-quota", "1MiB")
-    place = re.search(r"they stay in '([^']+)'", result.err)
+    place = re.search(r"is used up; .* Until then, see '([^']+)/model.pt'", result.err)
     assert place, result
     abandoned = lab.write(f"home/staging/{'a' * 32}-1/model.pt", "of no trial")
     lab.winnow("gc", "--dry-run")
