@@ -313,9 +313,6 @@ static enum err_code check_project(const struct opts *opts,
         return err->code;
     }
     bool runs_here = confirm_runs_here(where, steer, &since_ms);
-    if (runs_here && project_check_script(where->home, steer->sweep, err) != ERR_OK) {
-        return err->code;
-    }
     bool is_frozen = runs_here && project_sweep_is_frozen(where->home, steer->sweep);
     *runs_package_out = is_frozen && !opt_given(opts, OPT_CURRENT);
     if (!runs_here || (!is_frozen && place_is_pool(opts, where->home, steer->sweep))) {

@@ -67,11 +67,6 @@ enum err_code project_select_texts(const struct where *where,
                                    bool *has_texts_out,
                                    struct err *err) MUST_USE;
 
-/* Fails for an interrupted sweep of an Optuna script whose variables trials have
- * changed. */
-enum err_code
-project_check_script(const char *home, const char *sweep, struct err *err) MUST_USE;
-
 /* Whether the sweep's packages hold the whole directory, with the code of that time. */
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms);
 

@@ -414,48 +414,6 @@ enum err_code project_select_texts(const struct where *where,
                : err_set_errno(err, errno, "cannot remove '%s'", mark);
 }
 
-/* The id of a killed script may belong to a zombie or to another program. */
-static bool runs_optuna_script(const char *pid)
-{
-    AUTO_FREE char *path = mem_printf("/proc/%s/cmdline", pid);
-    AUTO_STRBUF struct strbuf words = STRBUF_INIT(JSON_BYTES_MAX);
-    IGNORE_ERR(fsx_read_file(path, &words, NULL), "then it has exited");
-    struct str rest = strbuf_str(&words);
-    struct str word;
-    while (str_split_next(&rest, '\0', &word)) {
-        if (str_eq_c(word, OPTUNA_RUNNER)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-enum err_code project_check_script(const char *home, const char *sweep, struct err *err)
-{
-    CLEANUP(stored_fini) struct stored stored = { .only_restored = true };
-    mem_free(list_changes(home, sweep, PROJECT_LAST_REVISION, &stored));
-    const char *state = json_text(stored.sweep, "state");
-    if (stored.optuna_dir == NULL
-        || (strcmp(state, "running") != 0 && strcmp(state, "paused") != 0)) {
-        return ERR_OK;
-    }
-    AUTO_FREE char *stateful = fsx_path_join(stored.optuna_dir, "stateful");
-    AUTO_FREE char *ended = fsx_path_join(stored.optuna_dir, "ended");
-    AUTO_STRBUF struct strbuf pid = STRBUF_INIT(JSON_BYTES_MAX);
-    if (fsx_exists(ended) || fsx_read_file(stateful, &pid, NULL) != ERR_OK
-        || runs_optuna_script(strbuf_cstr(&pid))) {
-        return ERR_OK;
-    }
-    const json_t *counts = json_object_get(stored.sweep, "trials");
-    return err_set(
-        err, ERR_STATE,
-        "the sweep's remaining trials need their script's variables, or they "
-        "might overwrite the best model; first finish it with the same winnow "
-        "optuna command, or end it with winnow edit %.8s --set "
-        "budget.trials=%lld",
-        json_text(stored.sweep, "id"), (long long)json_int(counts, "finished"));
-}
-
 bool project_package_is_complete(const char *home, const char *sweep, int64_t since_ms)
 {
     CLEANUP(stored_fini) struct stored later = { .sweep = NULL };

@@ -413,7 +413,10 @@ struct sweep {
     enum sweep_end end; /* how it finished */
     char *cause;        /* why it is in this state; NULL: none */
     bool paused_by_user;
-    bool drain;                 /* stopped, but running attempts may end */
+    bool drain;                      /* stopped, but running attempts may end */
+    bool only_requested;             /* running, but only its `retried` trials … */
+    enum sweep_state previous_state; /* … and then it returns to this */
+    char *previous_cause;
     bool misfit;                /* a record did not fit: it is only shown */
     bool leaving;               /* not recorded: it is being removed, see
                                    engine_remove.c */

@@ -10,7 +10,8 @@
  *   paused ──── stop (also from running) ───────────► stopped
  *
  * An ended sweep runs again only when trials of it are retried (engine_retry.c); these
- * run although a budget is used up, and nothing else does. */
+ * run although a budget is used up, and nothing else does. The same holds for the
+ * repeats of an Optuna sweep whose script is not running (engine_confirm.c). */
 #include "coordinator/engine/engine_sweep.h"
 
 #include <string.h>
@@ -364,6 +365,16 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
 }
 
 static void
+reconcile_requested(struct engine *engine, struct sweep *sweep, struct effects *effects)
+{
+    if (sweep->retried_open == 0) {
+        AUTO_FREE char *cause = mem_strdup(sweep->previous_cause);
+        struct rec_sweep_state to = { .state = sweep->previous_state, .drain = true };
+        set_state(engine, sweep, to, cause, effects);
+    }
+}
+
+static void
 reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
     sweep_reconcile_hold(engine, sweep, effects);
@@ -375,7 +386,9 @@ reconcile_sweep(struct engine *engine, struct sweep *sweep, struct effects *effe
     if (sweep->pause != PAUSE_NOT_DUE) {
         engine_check_failures(engine, sweep, effects);
     }
-    if (sweep->state == SWEEP_RUNNING) {
+    if (sweep->state == SWEEP_RUNNING && sweep->only_requested) {
+        reconcile_requested(engine, sweep, effects);
+    } else if (sweep->state == SWEEP_RUNNING) {
         reconcile_running(engine, sweep, effects);
     }
     if (sweep_state_is_final(sweep->state)) {
@@ -515,11 +528,23 @@ void engine_resume_submitted(struct engine *engine,
                              struct sweep *sweep,
                              struct effects *effects)
 {
-    if (sweep->state == SWEEP_PAUSED) {
+    if ((sweep->only_requested ? sweep->previous_state : sweep->state)
+        == SWEEP_PAUSED) {
         set_state(engine, sweep,
                   (struct rec_sweep_state){ .state = SWEEP_RUNNING, .by_user = true },
                   "submitted again", effects);
     }
+}
+
+void engine_run_requested(struct engine *engine,
+                          struct sweep *sweep,
+                          const char *cause,
+                          struct effects *effects)
+{
+    struct rec_sweep_state to = { .state = SWEEP_RUNNING,
+                                  .by_user = true,
+                                  .drain = true };
+    set_state(engine, sweep, to, cause, effects);
 }
 
 static enum sweep_state steer_target(enum steer_verb verb)

@@ -331,6 +331,8 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
             sweep->ended_since = 0;
         }
     }
+    sweep->only_requested = to == SWEEP_RUNNING && record->as.sweep_state.drain;
+    sweep->previous_state = sweep->state;
     sweep->state = to;
     engine->needs_curves |= sweep->stopping.lacks_curves;
     sweep->end = record->as.sweep_state.end;
@@ -340,7 +342,8 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
     sweep->drain = record->as.sweep_state.drain;
     sweep->paused_by_user = to == SWEEP_PAUSED && record->as.sweep_state.by_user;
     sweep->rest_notified = false;
-    mem_free(sweep->cause);
+    mem_free(sweep->previous_cause);
+    sweep->previous_cause = sweep->cause;
     sweep->cause = mem_strdup(record->cause);
     return ERR_OK;
 }
@@ -702,6 +705,7 @@ void sweep_destroy(struct sweep *sweep)
     mem_free(sweep->cell);
     mem_free(sweep->server);
     mem_free(sweep->cause);
+    mem_free(sweep->previous_cause);
     mem_free(sweep->model.cause);
     mem_free(sweep);
 }

@@ -48,6 +48,12 @@ void engine_reply_sweep(struct engine *engine,
 void engine_resume_submitted(struct engine *engine,
                              struct sweep *sweep,
                              struct effects *effects);
+/* Lets a paused or ended sweep run its `retried` trials, without continuing its search.
+ */
+void engine_run_requested(struct engine *engine,
+                          struct sweep *sweep,
+                          const char *cause,
+                          struct effects *effects);
 
 /* What a submitted file would do as an edit. Sets `refusal` if it is not allowed. */
 struct file_facts engine_file_facts(const struct engine *engine,

@@ -24,6 +24,13 @@ static uint32_t usable_runs(const struct trial *trial)
     return runs;
 }
 
+static bool has_search_left(const struct engine *engine, const struct sweep *sweep)
+{
+    enum sweep_end end = SWEEP_END_NONE;
+    return sweep->state != SWEEP_FINISHED
+           && !sweep_has_used_up(engine, sweep, &sweep->spec->budget, &end);
+}
+
 static enum err_code check(const struct engine *engine,
                            const struct sweep *sweep,
                            struct trial *const *best,
@@ -35,9 +42,8 @@ static enum err_code check(const struct engine *engine,
         return err_set(err, ERR_STATE,
                        "the stored events of sweep '%s' are inconsistent", name);
     }
-    enum sweep_end end = SWEEP_END_NONE;
     if ((sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED)
-        && !sweep_has_used_up(engine, sweep, &sweep->spec->budget, &end)) {
+        && !sweep->spec->of_optuna && has_search_left(engine, sweep)) {
         return err_set(
             err, ERR_STATE,
             "sweep '%s' is %s, and confirming would resume its search: finish it first "
@@ -114,6 +120,37 @@ print_reply(const struct sweep *sweep, struct trial *const *best, size_t len)
     return strbuf_take(&text);
 }
 
+static uint32_t missing_runs(const struct trial *trial,
+                             const struct steer_confirm *confirm)
+{
+    uint32_t has = usable_runs(trial);
+    return 1 + confirm->runs > has ? 1 + confirm->runs - has : 0;
+}
+
+/* New trials of an Optuna sweep need their script's variables, callbacks and timeout.
+ * If the client reserves the sweep, no script is running it. */
+static void allow_repeats(struct engine *engine,
+                          struct sweep *sweep,
+                          const struct ev_steer *steer,
+                          bool adds_runs,
+                          struct effects *effects)
+{
+    bool has_ended = sweep_state_is_final(sweep->state);
+    if (!sweep->spec->of_optuna || !has_search_left(engine, sweep)) {
+        if (adds_runs && has_ended) {
+            engine_reopen_sweep(engine, sweep, steer->cause, effects);
+        }
+    } else if ((has_ended || steer->reserve) && !sweep->only_requested) {
+        if (sweep->state == SWEEP_RUNNING) {
+            engine_set_sweep_state(engine, sweep, SWEEP_PAUSED,
+                                   "its script was interrupted", effects);
+        }
+        if (adds_runs || (!has_ended && sweep->retried_open > 0)) {
+            engine_run_requested(engine, sweep, steer->cause, effects);
+        }
+    }
+}
+
 void engine_on_confirm(struct engine *engine,
                        struct sweep *sweep,
                        const struct event *event,
@@ -128,14 +165,14 @@ void engine_on_confirm(struct engine *engine,
         engine_reply(effects, event->token, err.code, mem_strdup(err.msg));
         return;
     }
+    bool adds_runs = false;
     for (size_t i = 0; i < len; i++) {
-        uint32_t has = usable_runs(best[i]);
-        uint32_t wanted = 1 + steer->confirm.runs;
-        uint32_t lacks = wanted > has ? wanted - has : 0;
-        if (lacks > 0 && sweep_state_is_final(sweep->state)) {
-            engine_reopen_sweep(engine, sweep, steer->cause, effects);
-        }
-        engine_run_again(engine, best[i], lacks, true, effects);
+        adds_runs |= missing_runs(best[i], &steer->confirm) > 0;
+    }
+    allow_repeats(engine, sweep, steer, adds_runs, effects);
+    for (size_t i = 0; i < len; i++) {
+        engine_run_again(engine, best[i], missing_runs(best[i], &steer->confirm), true,
+                         effects);
     }
     /* The client runs only a running sweep, so any other keeps its holder. */
     if (steer->reserve && sweep->state == SWEEP_RUNNING) {

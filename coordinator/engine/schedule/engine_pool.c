@@ -44,7 +44,8 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     uint64_t wants = sweep_wants(engine, sweep);
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
     wants = wants < untried ? wants : untried;
-    uint64_t waiting = sweep->queue.len + sweep_awaiting(sweep, GPU_WHOLE)
+    uint64_t queued = sweep->only_requested ? sweep->retried_queued : sweep->queue.len;
+    uint64_t waiting = queued + sweep_awaiting(sweep, GPU_WHOLE)
                        + (sweep_only_node(engine, sweep) != NULL ? 1 : 0);
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);

@@ -57,7 +57,7 @@ uint64_t sweep_budget_left(const struct sweep *sweep)
 uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
 {
     if (sweep->state != SWEEP_RUNNING || sweep_is_over(engine, sweep, NULL)
-        || sweep_has_gpu_backlog(sweep)) {
+        || sweep->only_requested || sweep_has_gpu_backlog(sweep)) {
         return 0;
     }
     uint64_t most = sweep->exhausted ? sweep_enqueued_left(sweep) : UINT64_MAX;
@@ -298,7 +298,7 @@ bool trial_is_in_budget(const struct trial *trial)
 /* Room was looked for as the head of the queue needs it. */
 static bool is_next(const struct sweep *sweep, const struct trial *trial)
 {
-    return trial_is_in_budget(trial)
+    return trial_is_in_budget(trial) && (trial->retried || !sweep->only_requested)
            && same_needs(&trial_file(trial)->spec->run.resources,
                          sweep_next_needs(sweep));
 }

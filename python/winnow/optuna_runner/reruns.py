@@ -22,6 +22,12 @@ CURRENT_MARK = "current"  # OPTUNA_CURRENT_MARK of agent/prepare/code_use.h
 CHANGED_TAG = "winnow.files.changed"  # The coordinator makes it a warning of the sweep.
 
 
+def is_rerun(files: SweepDirectory) -> bool:
+    launched = read_text(files.path("launched"))  # `reproduce` starts another sweep.
+    return os.environ.get("WINNOW_REPEAT", "1") != "1" or (
+        launched not in (None, "", os.environ["WINNOW_SWEEP"]))
+
+
 def _restore_text(name: str, text: str) -> None:
     """Python gets it by any path, and other programs in the trial's copy of the directory."""
     original = os.path.join(os.environ.get("WINNOW_ORIGINAL", "."), name)
@@ -52,10 +58,7 @@ class Rerun:
 
     def _inputs(self) -> dict[str, Any]:
         files = self._files
-        launched = read_text(files.path("launched"))  # `reproduce` starts another sweep.
-        is_rerun = os.environ.get("WINNOW_REPEAT", "1") != "1" or (
-            launched and launched != os.environ["WINNOW_SWEEP"])
-        if not is_rerun or files.has(CURRENT_MARK) or not files.has(INPUT_LIST):
+        if not is_rerun(files) or files.has(CURRENT_MARK) or not files.has(INPUT_LIST):
             return {}
         with open(files.path(INPUT_LIST), encoding="ascii") as file:
             return dict(json.load(file))

@@ -11,7 +11,6 @@ from winnow._data_files import DataFiles, changed_data, file_time
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow.optuna_runner import sweep_file, timestamps, variables
-from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
@@ -190,10 +189,6 @@ class CallRecord:
         if lost != self.stored.get("unpicklable", []):
             self.stored["unpicklable"] = lost
             self._run.save()
-        if self._snapshot.has_changes:  # For project_check_script.
-            files = SweepDirectory(os.path.join(self._run.directory, self.stored["sweeps"][-1]))
-            if read_text(files.path("stateful")) != (pid := str(os.getpid())):
-                files.mark("stateful", pid)
 
     def note_interrupt(self, progress: dict[str, Any]) -> None:
         self.stored["interrupted"] = True

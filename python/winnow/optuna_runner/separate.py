@@ -16,6 +16,7 @@ from winnow.optuna_runner import agent, objective, seeds, variables
 from winnow.optuna_runner.attempts import Appends, reusing_directories
 from winnow.optuna_runner.codec import Codec, encode_result
 from winnow.optuna_runner.history import History
+from winnow.optuna_runner.reruns import is_rerun
 from winnow.optuna_runner.script import user_traceback
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
@@ -102,7 +103,7 @@ class SeparateTrials:
         appends = Appends(files.append_journal())
         with appends.recording(open_files):
             result, ended = self._call(index)
-        if result["stop"]:
+        if result["stop"] and not is_rerun(files):
             files.mark("stop")
         result.update(warnings={**self._warnings(), "appended": appends.finish()},
                       reran_subprocesses=appends.may_have_unseen_repeats(),
@@ -113,7 +114,7 @@ class SeparateTrials:
         check(result)
         text = encode_result(result, self._job["secret"])
         status = objective.report(result, ended, text)
-        if not files.has("ended"):
+        if not files.has("ended") and not is_rerun(files):
             files.publish(index, text)
         if self._may_affect_next_trial(result):
             files.request_callbacks(index)

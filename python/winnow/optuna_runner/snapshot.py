@@ -120,10 +120,6 @@ class Snapshot:
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
 
-    @property
-    def has_changes(self) -> bool:
-        return any(variable.has_changed for variable in self._variables.values())
-
     def _write(self, variable: _Variable, file: BinaryIO) -> tuple[str, bool, int]:
         value, offset = variable.get(), file.tell()
         is_in_place = value is variable.initial

@@ -109,10 +109,11 @@ def changed_data_is_reported(lab):
     equal(errors.count("data ('late.bin', 'X') differs"), 1, errors)
 
 
-def follow_advice_and_confirm(lab):
-    lab.winnow(*lab.winnow(*CONFIRM, "2", status=1).err.rpartition("with winnow ")[2].split())
-    lab.winnow(*CONFIRM, "2")
-    equal(lab.json("best")["runs"], 3)
+def confirm_only_repeats(lab, state):
+    for repeats in 2, 2, 3:
+        lab.winnow(*CONFIRM, str(repeats))
+        equal((lab.json("best")["runs"], lab.counts("last")["finished"], lab.state("last")),
+              (1 + repeats, 1, state))
 
 
 def an_interrupted_script_keeps_its_best_model(lab):
@@ -120,7 +121,7 @@ def an_interrupted_script_keeps_its_best_model(lab):
 best = 9
 def objective(trial):
     global best
-    if trial.number == 1 and best == 0:
+    if trial.number == 1 and not os.path.exists("resumed"):
         os.kill(os.getppid(), 9), os.kill(os.getpid(), 9)
     if trial.number < best:
         best = trial.number
@@ -129,16 +130,18 @@ def objective(trial):
 optuna.create_study().optimize(objective, n_trials=4)
 """)
     lab.winnow("optuna", "--http", "none", PYTHON, "tune.py", status=-9)
-    follow_advice_and_confirm(lab)
-    equal((lab.lines("best.pt"), lab.counts("last")["finished"]), (["0"], 1))
+    confirm_only_repeats(lab, "paused")
+    lab.write("resumed", "")
+    lab.winnow("optuna", "--http", "none", PYTHON, "tune.py")
+    equal((lab.lines("best.pt"), lab.counts("last")["finished"]), (["0"], 4))
 
 
 def a_study_with_a_timeout_can_be_confirmed(lab):
     run(lab, """
         optuna.create_study().optimize(lambda trial: trial.suggest_float("x", 0, 1), timeout=0.001)
     """, slots=1)
-    follow_advice_and_confirm(lab)
-    equal(lab.counts("last")["finished"], 1)
+    confirm_only_repeats(lab, "stopped")
+    assert "timeout" in lab.json("show", "last")["cause"]
 
 
 if importlib.util.find_spec("optuna") is None:
