@@ -113,7 +113,8 @@ class LoadedFiles:
 class SweepInputs:
     """`named` are the files that the objective names. They count until a trial has ended
     that has changed them without reading them.
-    `loads_once`: trials share the driver's memory, and do not run the script's setup again."""
+    `loads_once`: trials share the driver's memory, and do not run the script's setup again. If
+    they do, it gets the stored texts."""
 
     def __init__(self, loaded: LoadedFiles, run: Run, files: SweepDirectory, named: Iterable[str],
                  loads_once: bool) -> None:
@@ -159,7 +160,8 @@ class SweepInputs:
                   if name not in read and self._loaded.modified_time(name) != modified}
         uses = {name: {"loaded": versions.get(name), "digest": self._digests.get(name),
                        "is_output": name in unread or name in self._loaded.written,
-                       "is_reread": name in read or name in self._named or not self._loads_once}
+                       "is_reread": name in read or name in self._named or not (
+                           self._loads_once or isinstance(versions.get(name), dict))}
                 for name in (*versions, *self._named, *read, *self._loaded.written)}
         uses.update({name: {"stored": digest} for name, digest in self._loaded.script.items()})
         return uses

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Gives the runs of `confirm` and `reproduce` the text files that the script had loaded, and warns
-if their other data has changed."""
+"""Gives a trial's own execution of the script the text files that the driver had loaded, and warns
+if other data has changed for the runs of `confirm` and `reproduce`."""
 from __future__ import annotations
 
 import contextlib
@@ -49,16 +49,15 @@ def _restore_text(name: str, text: str) -> None:
 
 
 class Rerun:
-    """Does nothing for a trial's first run, or with --current."""
-
     def __init__(self, files: SweepDirectory) -> None:
         self._files = files
+        self._is_rerun = is_rerun(files)
         self._directory = os.getcwd()
         self._started = int(time.time())
 
     def _inputs(self) -> dict[str, Any]:
         files = self._files
-        if not is_rerun(files) or files.has(CURRENT_MARK) or not files.has(INPUT_LIST):
+        if (self._is_rerun and files.has(CURRENT_MARK)) or not files.has(INPUT_LIST):
             return {}
         with open(files.path(INPUT_LIST), encoding="ascii") as file:
             return dict(json.load(file))
@@ -68,6 +67,14 @@ class Rerun:
             if isinstance(use.get("loaded"), dict):
                 _restore_text(name, use["loaded"]["text"])
 
+    def end_setup(self, was_forked: bool) -> None:
+        """In a first run, the objective reads the current files, as it would in the driver."""
+        self._is_rerun = is_rerun(self._files)  # Both kinds may be forked from one setup.
+        if not self._is_rerun:
+            installed_files().substitutes.clear()
+        elif was_forked:  # Each trial has its own copy of the directory.
+            self.restore_texts()
+
     def _is_data(self, value: Any, is_first_call: bool) -> bool:
         """Strings may have the time, and numbers and lists the results of earlier calls."""
         return hasattr(type(value), "shape") or (
@@ -76,7 +83,7 @@ class Rerun:
 
     def check_data(self, differing: dict[str, Any], is_first_call: bool) -> None:
         """`differing` has the objective's variables that had other values in the driver."""
-        if not (inputs := self._inputs()):
+        if not self._is_rerun or not (inputs := self._inputs()):
             return
         top = os.environ.get("WINNOW_ORIGINAL", self._directory)
         paths = changed_data({os.path.join(top, name): use["digest"] for name, use in inputs.items()

@@ -119,7 +119,7 @@ class ProtectedFiles(OpenFiles):
         self.copies: dict[str, str] = {}  # The private files, by the paths that they stand for.
         self._redirected: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()
         self._unshared: list[tuple[str, int, tuple[int, ...]]] = []
-        self._substitutes: dict[tuple[int, ...], str] = {}
+        self.substitutes: dict[tuple[int, ...], str] = {}
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
         self.written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
@@ -209,10 +209,10 @@ class ProtectedFiles(OpenFiles):
 
     def substitute(self, path: str, other: str) -> None:
         """Reading `path` gives the content of `other`, until something changes that file."""
-        self._substitutes[_version(path)] = other
+        self.substitutes[_version(path)] = other
 
     def _open_substitute(self, path: Any, flags: int) -> int:
-        return _os_open(self._substitutes.get(_version(path), path), flags)
+        return _os_open(self.substitutes.get(_version(path), path), flags)
 
     def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         self._track(file, mode)
@@ -220,7 +220,7 @@ class ProtectedFiles(OpenFiles):
         path = self._path(file, kwargs) if writes or self.copies else None
         target = path and (self._target(path, mode) if writes else self.copies.get(path))
         if not path or not target:
-            if self._substitutes and not writes and len(args) < _OPENER_POSITION:
+            if self.substitutes and not writes and len(args) < _OPENER_POSITION:
                 kwargs.setdefault("opener", self._open_substitute)
             return super()._open(original, file, mode, *args, **kwargs)
         kwargs["opener"] = lambda _, flags: _os_open(target, flags, 0o600)

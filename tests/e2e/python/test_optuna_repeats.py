@@ -144,10 +144,28 @@ def a_study_with_a_timeout_can_be_confirmed(lab):
     assert "timeout" in lab.json("show", "last")["cause"]
 
 
+def an_edit_does_not_reach_the_setup_of_later_trials(lab):
+    for preload in "true", "false":
+        lab.write("early.json", "1")
+        lab.write("tune.py", """import optuna, os
+early = int(open("early.json").read())
+def edit(study, trial):
+    os.system("sed -i s/1/2/ early.*; sleep 1.1")
+study = optuna.create_study()
+study.optimize(lambda trial: early + trial.number, n_trials=2, callbacks=[edit])
+print([trial.value for trial in study.trials])
+""")
+        done = lab.winnow("optuna", "--http", "none", "--slots", "1", "--set",
+                          f"run.preload={preload}", PYTHON, "tune.py")
+        equal((done.out, lab.lines("early.json")), ("[1.0, 2.0]\n", ["2"]))
+        assert "early" not in done.err, done.err
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(repeats_read_the_stored_text, private_and_outside_files_are_not_stored,
          the_module_list_of_earlier_releases_counts,
          scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported,
-         an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed)
+         an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed,
+         an_edit_does_not_reach_the_setup_of_later_trials)
