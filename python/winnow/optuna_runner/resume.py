@@ -11,6 +11,7 @@ from winnow._data_files import DataFiles, changed_data, file_time
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow.optuna_runner import sweep_file, timestamps, variables
+from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
@@ -83,9 +84,12 @@ class CallRecord:
     def _snapshot_path(self, call: dict[str, Any]) -> str:
         return os.path.join(self._run.directory, "".join(call["sweeps"][:1]), "snapshot")
 
-    def _keep_earlier_names(self, earlier: dict[str, str]) -> None:
+    def _keep_earlier_names(self, call: dict[str, Any]) -> None:
+        earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
-        used = sorted(name for name in renewed if not name[0].isdigit())
+        texts = [read_text(path) or "" for path in call.get("data", {})]
+        used = sorted(name for name in renewed
+                      if not name[0].isdigit() or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return
         for name in renewed:
@@ -94,8 +98,8 @@ class CallRecord:
             if any(os.path.basename(os.path.normpath(text)) in path for text in renewed.values()):
                 with contextlib.suppress(OSError):  # It is not empty.
                     os.rmdir(path)
-        self._driver.warn_once("stamps", f"'{used[0]}' keeps its value from the interrupted run, "
-                               f"'{earlier[used[0]]}'")
+        self._driver.warn_once("stamps", f"'{used[0].rpartition(' ')[2]}' keeps its value from the "
+                               f"interrupted run, '{earlier[used[0]]}'")
         self._inspect()
 
     def _changed_settings(self, earlier: dict[str, Any], settings: dict[str, Any]) -> list[str]:
@@ -145,7 +149,7 @@ class CallRecord:
             return None
         earlier: dict[str, Any] = calls[index]
         if driver.is_exact:
-            self._keep_earlier_names(earlier.get("stamps", {}))
+            self._keep_earlier_names(earlier)
         path = self._snapshot_path(earlier)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)

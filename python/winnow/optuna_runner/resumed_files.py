@@ -118,10 +118,12 @@ class ResumedFiles:
             if not self._is_untouched(path) and os.path.getsize(path) > file.tell():
                 raise CannotResume(f"the script has opened '{os.path.relpath(path)}' again, to "
                                    "which the trials had written")
+        # These can differ only in their time, which the remaining trials must share.
+        data = set(map(os.path.realpath, self._run.record["calls"][-1].get("data", {})))
         with files.paused():  # After an edit, the script may write something else.
             for path, copy in files.copies.items():
-                if os.path.isfile(copy) and (path in held.values() or self._is_untouched(
-                        path)) and not filecmp.cmp(copy, path, shallow=False):
+                is_due = path in held.values() or (self._is_untouched(path) and path not in data)
+                if is_due and os.path.isfile(copy) and not filecmp.cmp(copy, path, shallow=False):
                     shutil.copyfile(copy, path)
         files.release()
         for file, path in held.items():

@@ -152,10 +152,37 @@ def a_known_obstacle_stops_before_the_setup(lab):
     assert "changes to 'model' are not restored" in tune(lab, "--study-only")[2]
 
 
+def files_that_the_setup_writes_may_have_another_time(lab):
+    lab.write("work/rate", "1")
+    write(lab, """
+        import datetime, gzip
+        OUT = f"runs/{datetime.datetime.now():%Y%m%d-%H%M%S}"
+        os.makedirs(OUT)
+        with gzip.open("data.gz", "wt") as file: file.write("rows")
+        with open("run.txt", "w") as file:
+            print(OUT, time.time(), datetime.datetime.now(), open("rate").read(), file=file)
+        time.sleep(1)
+        def objective(trial):
+            os.system(f"read out _ <run.txt; zcat data.gz >$out/{trial.number}")
+            if trial.number == 1: interrupt("once", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3)
+        print(*sorted(os.listdir(OUT)))
+    """)
+    tune(lab, status=-9)
+    lab.write("work/rate", "2")
+    check_stop(lab, "the file 'run.txt' changed")
+    lab.write("work/rate", "1")
+    _, output, errors = tune(lab)
+    equal(output, "0 1 2\n")
+    assert "'OUT' keeps its value" in errors, errors
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
          databases_are_compared_by_their_rows, orphans_do_not_run_beside_the_rerun,
          a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
-         a_known_obstacle_stops_before_the_setup)
+         a_known_obstacle_stops_before_the_setup,
+         files_that_the_setup_writes_may_have_another_time)
