@@ -16,7 +16,7 @@ import re
 import stat
 import time
 import zlib
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 
 FILES_MAX = 50
 BLOCK_BYTES = 1 << 18
@@ -32,6 +32,7 @@ _FILE_CLOCK = 5
 # A script may take the time that it writes into a file this long before.
 WRITE_DELAY_S_MAX = 600
 _TIME = re.compile(rb"(?<![\d.])(?:(2\d{3}(?:[-_/:T ]?\d\d){4})(?:[-_:]?\d\d)?|(\d{10})\d*)(\.\d+)?")
+NAMES_ONLY = "names "
 _GZIP_MAGIC = b"\x1f\x8b\x08"
 
 
@@ -91,9 +92,10 @@ def _members(group: str) -> list[str]:
 
 
 def _group_digest(group: str, since: float) -> str | None:
-    """Covers all names, the sizes of many files, and the beginnings of some."""
+    """Covers all names, the sizes of many files, and the beginnings of some. A second one covers
+    only the names."""
     paths, start = _members(group), group.index("*")
-    checksum = zlib.crc32(os.fsencode("\0".join(path[start:] for path in paths)))
+    checksum = names = zlib.crc32(os.fsencode("\0".join(path[start:] for path in paths)))
     paths = paths[::1 + len(paths) // SIZES_MAX]
     stride = 1 + len(paths) // SAMPLES_MAX
     for position, path in enumerate(paths):
@@ -106,7 +108,7 @@ def _group_digest(group: str, since: float) -> str | None:
         if position % stride == 0:
             with open(path, "rb") as file:
                 checksum = zlib.crc32(_without_gzip_time(file.read(SAMPLE_BYTES)), checksum)
-    return f"{checksum:x}" if paths else None
+    return f"{checksum:x}|{NAMES_ONLY}{names:x}" if paths else None
 
 
 def _digest(path: str, since: float = math.inf) -> str | None:
@@ -149,7 +151,16 @@ class DataFiles:
         self._directory = os.getcwd()
         self._times = {path: _change_time(path) for path in self.digests}
 
-    def update(self, opened: Iterable[str]) -> bool:
+    def _choose_digest(self, group: str, digest: str, opened: list[str]) -> str:
+        """If a trial has read most of a group, those files have their own digests, and it has
+        skipped the others."""
+        files = [path for path in opened if not _is_group(path)]
+        has_room = len(files) < FILES_MAX and len(self.digests) + len(opened) <= 2 * FILES_MAX
+        content, names = digest.split("|")
+        return names if has_room and 2 * len(fnmatch.filter(files, group)) >= len(
+            _members(os.path.join(self._directory, group))) else content
+
+    def update(self, opened: list[str]) -> bool:
         """After each trial. Returns whether the digests have changed."""
         before = list(self.digests)
         for path in before:
@@ -157,12 +168,14 @@ class DataFiles:
             if (changed := _change_time(full)) != self._times[path]:
                 self._times[path] = changed
                 # Trials may write other files to the directory of a group.
-                if not _is_group(path) or _digest(full, self._since) != self.digests[path]:
+                now = _is_group(path) and _digest(full, self._since)
+                if not now or self.digests[path] not in now.split("|"):
                     del self.digests[path]
         for path in opened:
             if path not in self._times and len(self.digests) < 2 * FILES_MAX:
                 full = os.path.join(self._directory, path)
                 self._times[path] = _change_time(full)
                 if digest := _digest(full, self._since):
-                    self.digests[path] = digest
+                    self.digests[path] = (self._choose_digest(path, digest, opened)
+                                          if _is_group(full) else digest)
         return list(self.digests) != before

@@ -110,6 +110,10 @@ class Replay:
             self._copy and isinstance(values.get(name), (str, os.PathLike))
             and os.fsdecode(values[name]).startswith(self._copy))}
 
+    def _check_result(self, notes: dict[str, list[str]], result: dict[str, Any]) -> None:
+        result["warnings"].update(notes)
+        self._rerun.report_data(result.get("opened", []))
+
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         calls = self.job["calls"]
         with self._unobserved():
@@ -134,7 +138,7 @@ class Replay:
             self._rerun.check_data(differing, is_first_call=index == 0)
             notes = {"inputs": list(differing), "files": changed_files(self.job["files"])}
             trials = SeparateTrials(study, arguments, self.job, self.files, digests)
-            status = trials.run(self._script_files, lambda result: result["warnings"].update(notes))
+            status = trials.run(self._script_files, functools.partial(self._check_result, notes))
             trials.close()
             agent.exit_now(status)
         if calls[index]["error"] is not None:

@@ -4,6 +4,7 @@ if other data has changed for the runs of `confirm` and `reproduce`."""
 from __future__ import annotations
 
 import contextlib
+import fnmatch
 import json
 import os
 import shutil
@@ -11,7 +12,7 @@ import tempfile
 import time
 from typing import Any
 
-from winnow._data_files import changed_data
+from winnow._data_files import NAMES_ONLY, changed_data
 from winnow.optuna_runner import agent, timestamps
 from winnow.optuna_runner.inputs import INPUT_LIST, read_text
 from winnow.optuna_runner.script import quoted
@@ -48,12 +49,21 @@ def _restore_text(name: str, text: str) -> None:
         shutil.copy(stored.name, path)
 
 
+def _file_names(paths: list[str], group: str) -> list[str]:
+    """Without their directories, which may be those of a working copy."""
+    members = fnmatch.filter(paths, "*" + group.lstrip("./"))
+    return sorted(os.path.basename(path) for path in members if "*" not in path)
+
+
 class Rerun:
     def __init__(self, files: SweepDirectory) -> None:
         self._files = files
         self._is_rerun = is_rerun(files)
         self._directory = os.getcwd()
         self._started = int(time.time())
+        self._changed: list[str] = []
+        # The groups with other members now, and what the first runs have read.
+        self._groups: dict[str, list[str]] = {}
 
     def _inputs(self) -> dict[str, Any]:
         files = self._files
@@ -88,8 +98,18 @@ class Rerun:
         top = os.environ.get("WINNOW_ORIGINAL", self._directory)
         paths = changed_data({os.path.join(top, name): use["digest"] for name, use in inputs.items()
                               if use.get("digest") and not use["loaded"]})
-        names = [os.path.relpath(path, top) for path in paths]
-        names += [name for name, value in differing.items() if self._is_data(value, is_first_call)]
+        for name in (os.path.relpath(path, top) for path in paths):
+            if inputs[name]["digest"].startswith(NAMES_ONLY):
+                self._groups[name] = [one for one in inputs if inputs[one].get("digest")]
+            else:
+                self._changed.append(name)
+        self._changed += [name for name, value in differing.items()
+                          if self._is_data(value, is_first_call)]
+
+    def report_data(self, opened: list[str]) -> None:
+        """The objective may have skipped the new files of a group."""
+        names = self._changed + [group for group, earlier in self._groups.items()
+                                 if _file_names(opened, group) != _file_names(earlier, group)]
         if names:
             agent.log("tag", CHANGED_TAG, f"the objective's data ({quoted(names)}) differs between "
                       "the first runs and later ones, so their results may not be comparable")

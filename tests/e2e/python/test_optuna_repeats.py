@@ -161,6 +161,22 @@ print([trial.value for trial in study.trials])
         assert "early" not in done.err, done.err
 
 
+def a_skipped_file_of_a_dataset_is_no_data(lab):
+    lab.write("data/a.csv", "1")
+    for _ in range(2):  # The file is new, and then it is rewritten.
+        run(lab, """
+            import glob
+            def objective(trial):
+                return sum(int(open(one).read()) for one in glob.glob("data/*.csv")
+                           if "pred" not in one)
+            optuna.create_study().optimize(objective, n_trials=1)
+            open("data/pred.csv", "w").write(os.urandom(4).hex())
+        """, slots=1)
+        assert "differs" not in lab.winnow(*CONFIRM, "2").err
+    lab.write("data/b.csv", "1")
+    assert "data ('data/*.csv') differs" in lab.winnow(*CONFIRM, "3").err
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -168,4 +184,4 @@ else:
          the_module_list_of_earlier_releases_counts,
          scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported,
          an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed,
-         an_edit_does_not_reach_the_setup_of_later_trials)
+         an_edit_does_not_reach_the_setup_of_later_trials, a_skipped_file_of_a_dataset_is_no_data)
