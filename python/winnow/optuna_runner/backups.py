@@ -25,6 +25,8 @@ DIRECTORY_ENTRIES_MAX = 5000  # So that a dataset leaves room for other director
 COPIED_BYTES_MAX = 1 << 28
 # After its last trial, a script may still close its files.
 CLOSING_S = 60
+# The same for libraries, after the script's exit handlers.
+EXIT_S = 3
 _SQLITE_COMPANIONS = "-wal", "-shm", "-journal"
 
 
@@ -72,6 +74,7 @@ def _time_filter(run: Run) -> Callable[[float], bool]:
     was_aborted = any(glob.glob(glob.escape(one) + "/appends-[0-9a-f]*") for one in sweeps)
     last = math.inf if was_aborted else CLOSING_S + max(map(os.path.getmtime, sweeps),
                                                         default=math.inf)
+    last = min(last, run.record.get("exit", math.inf) + EXIT_S)
     calls = [(call.get("start", math.inf), call.get("end", last)) for call in run.record["calls"]]
     return lambda time: any(start <= time <= end for start, end in calls) and not any(
         start <= time < end for start, end in run.record.get("setups", []))

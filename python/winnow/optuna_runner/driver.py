@@ -2,6 +2,7 @@
 """Runs the script as the driver, and records what its trials must replay."""
 from __future__ import annotations
 
+import atexit
 import collections
 import contextlib
 import copy
@@ -203,6 +204,8 @@ class Driver:
             self.resumed_files.release()
             self.run.record.pop("study_only", None)
             self.run.record.pop("failed", None)
+            if self.run.record.pop("exit", None):
+                self.run.save()
 
     def _optimize(self, study: Any, arguments: dict[str, Any]) -> None:
         from winnow.optuna_runner.optimize import OptimizeCall
@@ -317,8 +320,16 @@ class Driver:
                    "ran no trials")
         return status
 
+    def _note_exit(self) -> None:
+        """Files that change later belong to other processes."""
+        if os.getpid() == self._pid and self.run.unfinished_sweeps and self.options.pool is None:
+            self.run.record.setdefault("exit", time.time())
+            with contextlib.suppress(OSError):
+                self.run.save()
+
     def execute(self) -> Any:
         """Runs the script and returns its exit status."""
+        atexit.register(self._note_exit)
         seeds.seed_libraries(self.run.record["seed"])
         if catches_up := self.run.record["calls"] and self.is_exact:
             self.resumed_files.back_up(self.options.home)
