@@ -31,7 +31,9 @@ SAMPLE_BYTES = 1 << 14
 _FILE_CLOCK = 5
 # A script may take the time that it writes into a file this long before.
 WRITE_DELAY_S_MAX = 600
-_TIME = re.compile(rb"(?<![\d.])(?:(2\d{3}(?:[-_/:T ]?\d\d){4})(?:[-_:]?\d\d)?|(\d{10})\d*)(\.\d+)?")
+# Such as 2027-01-31 09:00:59.5, 20270131_0900, or the time since 1970.
+_TIME = re.compile(
+    rb"(?<![\d.])(?:(2\d{3}(?:[-_/:T ]?\d\d){4})(?:[-_:]?\d\d)?|(\d{10})\d*)(\.\d+)?")
 NAMES_ONLY = "names "
 _GZIP_MAGIC = b"\x1f\x8b\x08"
 

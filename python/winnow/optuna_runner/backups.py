@@ -137,9 +137,11 @@ class Backups:
         for path in self._files.keys() - saved - {f"{one}-wal" for one in saved}:
             with contextlib.suppress(OSError):
                 os.unlink(self._backup_of(path))
-        if not any(map(self._has_changed, own)):  # Otherwise the next resume would miss those.
+        if any(map(self._has_changed, own)):  # The next resume must not miss those.
+            self._run.record.pop("exit", None)
+        else:
             self._run.record.setdefault("setups", []).append((self._started, file_time()))
-            self._run.save()
+        self._run.save()
         if not saved:
             shutil.rmtree(self._directory, ignore_errors=True)
         for paths, remedy in ((saved, f"is in '{os.path.relpath(self._directory, self._top)}'"),
