@@ -53,8 +53,10 @@ static inline bool artifact_is_work_file(const char *path)
 #define TAG_FILES_REPEATED  "winnow.files.repeated"
 #define TAG_FILES_REPLACED  "winnow.files.replaced"
 #define WARNING_REPLACED    "replaced_files"
-#define TAG_FILES_LINKED    "winnow.files.linked"
-#define TAG_FILES_CHANGED   "winnow.files.changed" /* set by optuna_runner/reruns.py */
+/* The repeats of an Optuna sweep had other data than its first runs. */
+#define WARNING_CHANGED_DATA "changed_data"
+#define TAG_FILES_LINKED     "winnow.files.linked"
+#define TAG_FILES_CHANGED    "winnow.files.changed" /* set by optuna_runner/reruns.py */
 /* The same, ending in a command to which a client adds its --home or --connect. */
 #define TAG_FILES_REUSABLE "winnow.files.reusable"
 #define WARNING_REUSABLE   "reusable_files"

@@ -18,6 +18,7 @@
 #include "client/reports/confirm.h"
 #include "core/project_tags.h"
 #include "core/spec/results.h"
+#include "core/work_files.h"
 
 #define TEXT_BYTES_MAX ((size_t)1024 * 1024)
 
@@ -361,10 +362,12 @@ static void report_files(const struct where *where, const char *name)
         const struct final_report report = { .look = look,
                                              .where = where,
                                              .sweep = sweep };
-        const char *mixed =
-            json_str(json_object_get(sweep, "warnings"), WARNING_CODE_CHANGE);
-        if (mixed != NULL) {
-            output_say("%s", mixed);
+        const char *const kinds[] = { WARNING_CODE_CHANGE, WARNING_CHANGED_DATA };
+        for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
+            const char *text = json_str(json_object_get(sweep, "warnings"), kinds[i]);
+            if (text != NULL) {
+                output_say("%s", text);
+            }
         }
         kept_files_warn_replaced(sweep);
         sweep_warn_of_study(look, name, output_say);

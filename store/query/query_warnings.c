@@ -338,7 +338,7 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, "values", json_str(tags, "winnow.other_values"));
     put_first(warnings, "files", json_str(tags, TAG_FILES_SHARED));
     put_first(warnings, WARNING_REPLACED, json_str(tags, TAG_FILES_REPLACED));
-    put_first(warnings, "changed_data", json_str(tags, TAG_FILES_CHANGED));
+    put_first(warnings, WARNING_CHANGED_DATA, json_str(tags, TAG_FILES_CHANGED));
     put_first(warnings, "linked_data", json_str(tags, TAG_FILES_LINKED));
     put_first(warnings, "repeated_files", json_str(tags, TAG_FILES_REPEATED));
     put_first(warnings, WARNING_REUSABLE, json_str(tags, TAG_FILES_REUSABLE));
