@@ -5,7 +5,9 @@
 #include <math.h>
 #include <string.h>
 
+#include "coordinator/engine/engine_state.h"
 #include "core/repeat.h"
+#include "core/spec/sweep_spec.h"
 #include "tests/lib/test.h"
 
 #define HEAD                                                                           \
@@ -190,13 +192,38 @@ static void removed_seeds_do_not_count(void **state)
     rig_fini(&rig);
 }
 
+static void an_optuna_search_waits_for_its_script(void **state)
+{
+    UNUSED(state);
+    static const char text[] = HEAD "budget: {trials: 50}\n# " OPTUNA_RUNNER "\n";
+    struct rig rig;
+    begin(&rig, text);
+    rig_whole(&rig, 1, key(0, 1), "acc", 1);
+    struct event event = { .kind = EV_STEER,
+                           .token = 1,
+                           .as.steer = { .verb = STEER_CONFIRM,
+                                         .sweep = "last",
+                                         .cause = "confirmed",
+                                         .reserve = true,
+                                         .confirm = { .best = 1, .runs = 1 } } };
+    rig_step(&rig, event);
+    rig_restart(&rig);
+    assert_true(engine_sweep(rig.engine, 1)->only_requested);
+    assert_int_equal(engine_sweep(rig.engine, 1)->previous_state, SWEEP_PAUSED);
+    rig_submit(&rig, text);
+    rig_restart(&rig);
+    assert_false(engine_sweep(rig.engine, 1)->only_requested);
+    assert_int_equal(rig_summary(&rig, "last").state, SWEEP_RUNNING);
+    rig_fini(&rig);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(luck_does_not_win),          TEST(poor_points_run_less),
         TEST(fails_when_most_runs_fail),  TEST(cut_short_is_cancelled),
         TEST(the_best_are_confirmed),     TEST(more_seeds_add_runs),
-        TEST(removed_seeds_do_not_count),
+        TEST(removed_seeds_do_not_count), TEST(an_optuna_search_waits_for_its_script),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
