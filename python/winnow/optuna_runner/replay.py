@@ -99,6 +99,7 @@ class Replay:
             _fork.before_fork()
             agent.ENVIRONMENT.update(self._launcher.fork_after_setup())
         self._pid = os.getpid()
+        self._rerun.restore_texts()  # Each trial has its own copy of the directory.
         digests.update(variables.digests(
             {name: os.environ.get(name[1:]) for name in digests if name.startswith("$")}))
 
@@ -133,7 +134,6 @@ class Replay:
             digests = signature["inputs"]
             if self._setup:
                 self._fork_trials(digests)
-            self._rerun.end_setup(was_forked=bool(self._setup))
             differing = self._differing(arguments["func"], digests)
             self._rerun.check_data(differing, is_first_call=index == 0)
             notes = {"inputs": list(differing), "files": changed_files(self.job["files"])}
@@ -184,6 +184,7 @@ class Replay:
         seeds.seed_libraries(self.job["seed"])
         self._script_files.protect(os.environ["WINNOW_TMP"],
                                    self.job["host"] == os.uname().nodename)
+        self._rerun.restore_for_setup()
         if self._setup:
             self._observing.enter_context(self._setup.observing())
         with self._unobserved():

@@ -58,7 +58,6 @@ def _file_names(paths: list[str], group: str) -> list[str]:
 class Rerun:
     def __init__(self, files: SweepDirectory) -> None:
         self._files = files
-        self._is_rerun = is_rerun(files)
         self._directory = os.getcwd()
         self._started = int(time.time())
         self._changed: list[str] = []
@@ -67,23 +66,23 @@ class Rerun:
 
     def _inputs(self) -> dict[str, Any]:
         files = self._files
-        if (self._is_rerun and files.has(CURRENT_MARK)) or not files.has(INPUT_LIST):
+        if (is_rerun(files) and files.has(CURRENT_MARK)) or not files.has(INPUT_LIST):
             return {}
         with open(files.path(INPUT_LIST), encoding="ascii") as file:
             return dict(json.load(file))
 
-    def restore_texts(self) -> None:
-        for name, use in self._inputs().items():
-            if isinstance(use.get("loaded"), dict):
-                _restore_text(name, use["loaded"]["text"])
+    def _texts(self) -> dict[str, str]:
+        return {name: use["loaded"]["text"] for name, use in self._inputs().items()
+                if isinstance(use.get("loaded"), dict)}
 
-    def end_setup(self, was_forked: bool) -> None:
+    def restore_texts(self) -> None:
+        for name, text in self._texts().items() if is_rerun(self._files) else ():
+            _restore_text(name, text)
+
+    def restore_for_setup(self) -> None:
         """In a first run, the objective reads the current files, as it would in the driver."""
-        self._is_rerun = is_rerun(self._files)  # Both kinds may be forked from one setup.
-        if not self._is_rerun:
-            installed_files().substitutes.clear()
-        elif was_forked:  # Each trial has its own copy of the directory.
-            self.restore_texts()
+        for name, text in () if is_rerun(self._files) else self._texts().items():
+            installed_files().set_text(name, text)
 
     def _is_data(self, value: Any, is_first_call: bool) -> bool:
         """Strings may have the time, and numbers and lists the results of earlier calls."""
@@ -93,7 +92,7 @@ class Rerun:
 
     def check_data(self, differing: dict[str, Any], is_first_call: bool) -> None:
         """`differing` has the objective's variables that had other values in the driver."""
-        if not self._is_rerun or not (inputs := self._inputs()):
+        if not is_rerun(self._files) or not (inputs := self._inputs()):
             return
         top = os.environ.get("WINNOW_ORIGINAL", self._directory)
         paths = changed_data({os.path.join(top, name): use["digest"] for name, use in inputs.items()

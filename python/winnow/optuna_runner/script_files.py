@@ -119,7 +119,7 @@ class ProtectedFiles(OpenFiles):
         self.copies: dict[str, str] = {}  # The private files, by the paths that they stand for.
         self._redirected: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()
         self._unshared: list[tuple[str, int, tuple[int, ...]]] = []
-        self.substitutes: dict[tuple[int, ...], str] = {}
+        self._substitutes: dict[tuple[int, ...], str] = {}
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
         self.written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
@@ -207,12 +207,18 @@ class ProtectedFiles(OpenFiles):
         self.copies[path] = copy
         return copy
 
+    def set_text(self, path: str, text: str) -> None:
+        """Until `release`, the file has that text for this process."""
+        copy = self.copies[_real_path(path)] = self._new_copy()
+        with io.FileIO(copy, "w") as file:
+            file.write(text.encode())
+
     def substitute(self, path: str, other: str) -> None:
         """Reading `path` gives the content of `other`, until something changes that file."""
-        self.substitutes[_version(path)] = other
+        self._substitutes[_version(path)] = other
 
     def _open_substitute(self, path: Any, flags: int) -> int:
-        return _os_open(self.substitutes.get(_version(path), path), flags)
+        return _os_open(self._substitutes.get(_version(path), path), flags)
 
     def _open(self, original: Any, file: Any, mode: str = "r", *args: Any, **kwargs: Any) -> Any:
         self._track(file, mode)
@@ -220,7 +226,7 @@ class ProtectedFiles(OpenFiles):
         path = self._path(file, kwargs) if writes or self.copies else None
         target = path and (self._target(path, mode) if writes else self.copies.get(path))
         if not path or not target:
-            if self.substitutes and not writes and len(args) < _OPENER_POSITION:
+            if self._substitutes and not writes and len(args) < _OPENER_POSITION:
                 kwargs.setdefault("opener", self._open_substitute)
             return super()._open(original, file, mode, *args, **kwargs)
         kwargs["opener"] = lambda _, flags: _os_open(target, flags, 0o600)
