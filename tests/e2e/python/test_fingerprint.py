@@ -153,6 +153,23 @@ class FingerprintTest(unittest.TestCase):
         with self.assertWarnsRegex(UserWarning, r"changed: the file '.*data.txt'\)"):
             search("2", 3)
 
+    def test_only_read_content_of_data_files_counts(self):
+        function = cell("import glob, pathlib\ndef f(t):\n return "
+                        "sum(len(pathlib.Path(one).read_text()) for one in "
+                        f"glob.glob('{self.directory}/*.csv') if 'skipped' not in one)")["f"]
+
+        def search(trials, date):
+            written = 1700000000 + 86400 * trials
+            for name, text in ("read.csv", f"{written}.5,{date}"), ("skipped.csv", str(trials)):
+                (self.directory / name).write_text(text)
+                os.utime(self.directory / name, (written, written))
+            winnow.minimize(function, UNIT, trials=trials, home=self.directory / "lab")
+
+        search(1, "2020-01-01 09:00")
+        search(2, "2020-01-01 09:00")
+        with self.assertWarnsRegex(UserWarning, r"changed: the file '[^']*read.csv'\)"):
+            search(3, "2020-01-01 09:01")
+
     def test_unknown_bytecode_gives_no_warning(self):
         self.assertTrue(_dependencies.knows_bytecode())
         _dependencies.knows_bytecode.cache_clear()
