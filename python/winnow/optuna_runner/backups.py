@@ -68,25 +68,32 @@ def _has_lost_rows(path: str, backup: str) -> bool | None:
     return True
 
 
-def _time_filter(run: Run) -> Callable[[float], bool]:
-    """Whether trials may have written a file at that time."""
+def _end_of_writes(run: Run) -> float:
+    """What was written later is probably another program's file, or the user has touched it."""
     sweeps = [os.path.join(run.directory, name) for name in run.unfinished_sweeps]
     was_aborted = any(glob.glob(glob.escape(one) + "/appends-[0-9a-f]*") for one in sweeps)
     last = math.inf if was_aborted else CLOSING_S + max(map(os.path.getmtime, sweeps),
                                                         default=math.inf)
-    last = min(last, run.record.get("exit", math.inf) + EXIT_S)
-    calls = [(call.get("start", math.inf), call.get("end", last)) for call in run.record["calls"]]
+    return min(last, float(run.record.get("exit", math.inf)) + EXIT_S)
+
+
+def _time_filter(run: Run) -> Callable[[float], bool]:
+    """Whether a file with that time may have results of trials."""
+    calls = [(call.get("start", math.inf), call.get("end", math.inf))
+             for call in run.record["calls"]]
     return lambda time: any(start <= time <= end for start, end in calls) and not any(
         start <= time < end for start, end in run.record.get("setups", []))
 
 
 class Backups:
-    """Of the files below the working directory that were last written during a recorded call."""
+    """Of the files below the working directory that were last written during a recorded call,
+    or since an unfinished one."""
 
     def __init__(self, run: Run, home: str) -> None:
         self._run, self._top, self._started = run, os.getcwd(), file_time()
         self._directory = os.path.join(run.directory, f"backup-{os.urandom(3).hex()}")
         self._files: dict[str, os.stat_result] = {}
+        self._end = _end_of_writes(run)
         is_of_trials = _time_filter(run)
         for entry in itertools.islice(_entries(self._top, os.path.realpath(home)), ENTRIES_MAX):
             with contextlib.suppress(OSError):
@@ -98,9 +105,13 @@ class Backups:
     def _backup_of(self, path: str) -> str:
         return os.path.join(self._directory, os.path.relpath(path, self._top))
 
+    def _is_late(self, path: str) -> bool:
+        return self._files[path].st_mtime > self._end
+
     def _copy(self) -> None:
         total = 0
-        for path, status in sorted(self._files.items(), key=lambda item: item[1].st_size):
+        for path, status in sorted(self._files.items(),
+                                   key=lambda item: (self._is_late(item[0]), item[1].st_size)):
             total += status.st_size
             with contextlib.suppress(OSError):
                 os.makedirs(os.path.dirname(backup := self._backup_of(path)), exist_ok=True)
@@ -119,12 +130,13 @@ class Backups:
 
     def _has_lost_content(self, path: str) -> bool:
         with contextlib.suppress(OSError):
+            has_grown = os.path.getsize(path) > self._files[path].st_size
+            is_rewritten = self._has_changed(path) and not self._is_late(path)
             if not self._has_backup(path):
-                has_grown = os.path.getsize(path) > self._files[path].st_size
-                return self._has_changed(path) and not has_grown
+                return is_rewritten and not has_grown
             if (has_lost := _has_lost_rows(path, backup := self._backup_of(path))) is not None:
                 return has_lost
-            return self._has_changed(path) and not _starts_with(path, backup)
+            return is_rewritten and not _starts_with(path, backup)
         return True
 
     def close(self, stores: tuple[str, ...]) -> None:

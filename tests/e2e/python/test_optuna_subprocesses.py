@@ -178,18 +178,19 @@ def files_that_the_setup_writes_may_have_another_time(lab):
     assert "'OUT' keeps its value" in errors, errors
 
 
-def files_of_other_processes_need_no_backup(lab):
+def later_files_are_backed_up_against_deletion(lab):
     write(lab, """
-        os.system("date +%N >status")
+        os.system("date +%N >status; rm -f model")
         def objective(trial):
             interrupt("once")
             return 0
         optuna.create_study().optimize(objective, n_trials=2)
     """)
     tune(lab, status=130)
-    later = os.path.getmtime(path := lab.write("work/status", "of another program")) + 5
-    os.utime(path, (later, later))
-    assert "'status'" not in tune(lab)[2]
+    for name in "status", "model":
+        later = os.path.getmtime(path := lab.write(f"work/{name}", "of another program")) + 5
+        os.utime(path, (later, later))
+    assert "removed 'model';" in tune(lab)[2]
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -200,4 +201,4 @@ else:
          a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
          a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
-         files_of_other_processes_need_no_backup)
+         later_files_are_backed_up_against_deletion)
