@@ -12,11 +12,12 @@ import glob
 import itertools
 import math
 import os
-import re
 import stat
 import time
 import zlib
 from collections.abc import Mapping
+
+from winnow._write_times import without_gzip_time, without_write_time
 
 FILES_MAX = 50
 BLOCK_BYTES = 1 << 18
@@ -29,13 +30,8 @@ SAMPLES_MAX = 256
 SAMPLE_BYTES = 1 << 14
 # CLOCK_REALTIME_COARSE, which dates files.
 _FILE_CLOCK = 5
-# A script may take the time that it writes into a file this long before.
-WRITE_DELAY_S_MAX = 600
-# Such as 2027-01-31 09:00:59.5, 20270131_0900, or the time since 1970.
-_TIME = re.compile(
-    rb"(?<![\d.])(?:(2\d{3}(?:[-_/:T ]?\d\d){4})(?:[-_:]?\d\d)?|(\d{10})\d*)(\.\d+)?")
+# Starts the digest of a group whose content does not count.
 NAMES_ONLY = "names "
-_GZIP_MAGIC = b"\x1f\x8b\x08"
 
 
 def file_time() -> float:
@@ -56,23 +52,6 @@ def _is_group(path: str) -> bool:
     return "*" in path and not os.path.exists(path)
 
 
-def _without_gzip_time(block: bytes) -> bytes:
-    return block[:4] + block[8:] if block.startswith(_GZIP_MAGIC) else block
-
-
-def _without_write_time(text: bytes, modified: float) -> bytes:
-    seconds = range(int(modified) + 1 - WRITE_DELAY_S_MAX, int(modified) + 2)
-    minutes = {time.strftime("%Y%m%d%H%M", zone(second)).encode()
-               for second in seconds[::60] for zone in (time.localtime, time.gmtime)}
-
-    def replace(match: re.Match[bytes]) -> bytes:
-        date, epoch = match.group(1, 2)
-        is_recent = re.sub(rb"\D", b"", date) in minutes if date else int(epoch) in seconds
-        return b"" if is_recent else match[0]
-
-    return _TIME.sub(replace, text)
-
-
 def _file_digest(path: str) -> str:
     """A small file that contains the time of its writing gets a second one without that, after a
     `|`. The first still matches when only the file's date changes."""
@@ -80,8 +59,8 @@ def _file_digest(path: str) -> str:
         status, checksum, block = os.fstat(file.fileno()), 0, b""
         for offset in range(0, size := status.st_size, max(BLOCK_BYTES, size // BLOCKS_MAX)):
             block = os.pread(file.fileno(), BLOCK_BYTES, offset)
-            checksum = zlib.crc32(_without_gzip_time(block), checksum)
-    timeless = _without_write_time(block, status.st_mtime) if size <= SAMPLE_BYTES else block
+            checksum = zlib.crc32(without_gzip_time(block), checksum)
+    timeless = without_write_time(block, status.st_mtime) if size <= SAMPLE_BYTES else block
     return f"{size} {checksum:x}" + (f"|{zlib.crc32(timeless):x}" if timeless != block else "")
 
 
@@ -109,7 +88,7 @@ def _group_digest(group: str, since: float) -> str | None:
         checksum = zlib.crc32(b"%d " % status.st_size, checksum)
         if position % stride == 0:
             with open(path, "rb") as file:
-                checksum = zlib.crc32(_without_gzip_time(file.read(SAMPLE_BYTES)), checksum)
+                checksum = zlib.crc32(without_gzip_time(file.read(SAMPLE_BYTES)), checksum)
     return f"{checksum:x}|{NAMES_ONLY}{names:x}" if paths else None
 
 

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changes to what a function depends on are noticed, and nothing else is."""
 
+import datetime
 import os
 import pathlib
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 import unittest.mock
 import warnings
@@ -159,10 +161,10 @@ class FingerprintTest(unittest.TestCase):
                         f"glob.glob('{self.directory}/*.csv') if 'skipped' not in one)")["f"]
 
         def search(trials, date):
-            written = 1700000000 + 86400 * trials
-            for name, text in ("read.csv", f"{written}.5,{date}"), ("skipped.csv", str(trials)):
-                (self.directory / name).write_text(text)
-                os.utime(self.directory / name, (written, written))
+            text = f"{time.time()},{datetime.datetime.now()},{time.ctime()},{date}"
+            (self.directory / "read.csv").write_text(text)
+            (self.directory / "skipped.csv").write_text(str(trials))
+            time.sleep(0.02)  # Files have a coarse clock.
             winnow.minimize(function, UNIT, trials=trials, home=self.directory / "lab")
 
         search(1, "2020-01-01 09:00")
