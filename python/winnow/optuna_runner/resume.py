@@ -32,6 +32,7 @@ class CallRecord:
         self._study = study
         self._arguments = arguments
         self._callbacks = list(arguments["callbacks"] or ())
+        self._renamed_data: dict[str, str] = {}  # Digests by this run's own timestamped paths.
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
@@ -92,7 +93,11 @@ class CallRecord:
                       if not name[0].isdigit() or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return
-        for name in renewed:
+        for name, text in renewed.items():
+            old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
+            for path, digest in call.get("data", {}).items():
+                if old in (full := os.path.abspath(path)):
+                    self._renamed_data[os.path.relpath(full.replace(old, new))] = digest
             self._stamps[name].set(type(self._stamps[name].get())(earlier[name]))
         for path in sorted(self._driver.open_files.directories, reverse=True):
             if any(os.path.basename(os.path.normpath(text)) in path for text in renewed.values()):
@@ -125,7 +130,7 @@ class CallRecord:
                   and (earlier["done"] or name not in state)]
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
         found = {"the code of": code, "the value of": inputs,
-                 "the file": changed_data(earlier.get("data", {})),
+                 "the file": changed_data({**earlier.get("data", {}), **self._renamed_data}),
                  "the setting": self._changed_settings(earlier, now["settings"])}
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
 

@@ -159,11 +159,13 @@ def files_that_the_setup_writes_may_have_another_time(lab):
         OUT = f"runs/{datetime.datetime.now():%Y%m%d-%H%M%S}"
         os.makedirs(OUT)
         with gzip.open("data.gz", "wt") as file: file.write("rows")
+        with open(f"{OUT}/copy", "w") as file: file.write(open("rate").read())
         with open("run.txt", "w") as file:
             print(OUT, time.time(), datetime.datetime.now(), open("rate").read(), file=file)
         time.sleep(1)
         def objective(trial):
             os.system(f"read out _ <run.txt; zcat data.gz >$out/{trial.number}")
+            open(open("run.txt").read().split()[0] + "/copy").close()
             if trial.number == 1: interrupt("once", 9)
             return 0
         optuna.create_study().optimize(objective, n_trials=3)
@@ -171,10 +173,11 @@ def files_that_the_setup_writes_may_have_another_time(lab):
     """)
     tune(lab, status=-9)
     lab.write("work/rate", "2")
-    check_stop(lab, "the file 'run.txt' changed")
+    errors = tune(lab, status=2)[2]
+    assert "'run.txt'" in errors and "/copy'" in errors, errors
     lab.write("work/rate", "1")
     _, output, errors = tune(lab)
-    equal(output, "0 1 2\n")
+    equal(output, "0 1 2 copy\n")
     assert "'OUT' keeps its value" in errors, errors
 
 
