@@ -102,6 +102,10 @@ class Rerun:
                 self._groups[name] = [one for one in inputs if inputs[one].get("digest")]
             else:
                 self._changed.append(name)
+        if copy := os.environ.get("WINNOW_COPY"):  # The setup's subprocesses have written there.
+            self._changed += [name for name, use in inputs.items()
+                              if use.get("digest") and "*" not in name and name not in self._changed
+                              and changed_data({os.path.join(copy, name): use["digest"]})]
         self._changed += [name for name, value in differing.items()
                           if self._is_data(value, is_first_call)]
 

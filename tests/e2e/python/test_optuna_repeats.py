@@ -177,6 +177,17 @@ def a_skipped_file_of_a_dataset_is_no_data(lab):
     assert "data ('data/*.csv') differs" in lab.winnow(*CONFIRM, "3").err
 
 
+def data_that_a_subprocess_of_the_setup_changes_is_reported(lab):
+    lab.write("raw.bin", "\0a")
+    run(lab, """
+        os.system("cp raw.bin made.bin; sleep 0.02")
+        optuna.create_study().optimize(lambda trial: open("made.bin", "rb").read()[1], n_trials=1)
+    """, slots=1)
+    assert "differs" not in lab.winnow(*CONFIRM, "2").err
+    lab.write("raw.bin", "\0b")
+    assert "data ('made.bin') differs" in lab.winnow(*CONFIRM, "3").err
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -184,4 +195,5 @@ else:
          the_module_list_of_earlier_releases_counts,
          scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported,
          an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed,
-         an_edit_does_not_reach_the_setup_of_later_trials, a_skipped_file_of_a_dataset_is_no_data)
+         an_edit_does_not_reach_the_setup_of_later_trials, a_skipped_file_of_a_dataset_is_no_data,
+         data_that_a_subprocess_of_the_setup_changes_is_reported)
