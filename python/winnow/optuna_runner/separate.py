@@ -114,7 +114,9 @@ class SeparateTrials:
         check(result)
         text = encode_result(result, self._job["secret"])
         status = objective.report(result, ended, text)
-        if not files.has("ended") and not is_rerun(files):
+        if is_rerun(files):  # The study and its driver never get this result.
+            return status
+        if not files.has("ended"):
             files.publish(index, text)
         if self._may_affect_next_trial(result):
             files.request_callbacks(index)

@@ -188,6 +188,22 @@ def data_that_a_subprocess_of_the_setup_changes_is_reported(lab):
     assert "data ('made.bin') differs" in lab.winnow(*CONFIRM, "3").err
 
 
+def repeats_do_not_wait_for_the_callbacks_of_a_running_script(lab):
+    lab.write("tune.py", """import optuna, os, time
+def objective(trial):
+    time.sleep(0.1)
+    return trial.number + trial.suggest_float("x", 0, 1)
+def callback(study, trial):
+    if os.path.exists("confirmed"): study.stop()
+optuna.create_study().optimize(objective, callbacks=[callback])
+""")
+    script = lab.start("optuna", "--http", "none", PYTHON, "tune.py")
+    script.wait_err("Trial 2 finished")
+    lab.winnow("confirm", "last", "-k", "2", "--repeats", "2")
+    lab.write("confirmed", "")
+    equal((script.wait(), lab.json("best")["runs"]), (0, 3))
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -196,4 +212,5 @@ else:
          scripts_and_rewritten_or_moved_configs_are_stored, changed_data_is_reported,
          an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed,
          an_edit_does_not_reach_the_setup_of_later_trials, a_skipped_file_of_a_dataset_is_no_data,
-         data_that_a_subprocess_of_the_setup_changes_is_reported)
+         data_that_a_subprocess_of_the_setup_changes_is_reported,
+         repeats_do_not_wait_for_the_callbacks_of_a_running_script)
