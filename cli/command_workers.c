@@ -53,10 +53,13 @@ static void on_signal(void *ctx, enum end_level level)
     if (has_pool && !pool_text_runs_steps(pool)
         && (self->signals.signum != SIGINT
             || config->workers.attachment.job_lines != NULL)) {
+        const struct sweep_spec *spec = config->request.spec;
+        bool has_script =
+            workers->config.is_shared || (spec != NULL && spec->of_optuna);
         if (was_active) {
             output_say(
                 "exiting; the pool's jobs keep running, and %s continues with them",
-                workers->config.is_shared ? "the same command" : "winnow resume");
+                has_script ? "the same command" : "winnow resume");
         }
         local_workers_end(workers, LOCAL_END_LEAVE);
     } else if (has_pool && !pool_text_shares_files(pool)

@@ -104,9 +104,10 @@ bool why_paused(const struct asking *ask)
     const char *cause = sweep->cause != NULL ? sweep->cause : "no cause was given";
     char *text = sweep->paused_by_user
                      ? mem_printf("the sweep is paused: %s", cause)
-                     : mem_printf("the sweep was paused automatically: %s; resuming it "
-                                  "resets the failure count",
-                                  cause);
+                     : mem_printf("the sweep was paused automatically: %s%s", cause,
+                                  sweep->failed_since > 0
+                                      ? "; resuming it resets the failure count"
+                                      : "");
     because(ask, EXPLAIN_PAUSED, text, print_next(ask));
     return ask->engine->started;
 }
