@@ -7,12 +7,13 @@ import contextlib
 import fnmatch
 import json
 import os
+import re
 import shutil
 import tempfile
 import time
 from typing import Any
 
-from winnow._data_files import NAMES_ONLY, changed_data
+from winnow._data_files import NAMES_ONLY, changed_data, modified_time
 from winnow.optuna_runner import agent, timestamps
 from winnow.optuna_runner.inputs import INPUT_LIST, read_text
 from winnow.optuna_runner.script import quoted
@@ -60,9 +61,10 @@ class Rerun:
         self._files = files
         self._directory = os.getcwd()
         self._started = int(time.time())
+        self._setup_end = 0.0
         self._changed: list[str] = []
-        # The groups with other members now, and what the first runs have read.
-        self._groups: dict[str, list[str]] = {}
+        self._groups: list[str] = []  # Those with other members now.
+        self._digests: dict[str, str] = {}  # Of what the first runs have read.
 
     def _inputs(self) -> dict[str, Any]:
         files = self._files
@@ -90,29 +92,40 @@ class Rerun:
             is_first_call and type(value) in (int, float, list, tuple)
             and not timestamps.is_clock_reading(self._started, value))
 
+    def _changed_in(self, top: str, names: list[str]) -> list[str]:
+        paths = changed_data({os.path.join(top, name): self._digests[name] for name in names})
+        return [os.path.relpath(path, top) for path in paths]
+
     def check_data(self, differing: dict[str, Any], is_first_call: bool) -> None:
         """`differing` has the objective's variables that had other values in the driver."""
         if not is_rerun(self._files) or not (inputs := self._inputs()):
             return
+        self._setup_end = time.time()
+        self._digests = {name: use["digest"] for name, use in inputs.items() if use.get("digest")}
         top = os.environ.get("WINNOW_ORIGINAL", self._directory)
-        paths = changed_data({os.path.join(top, name): use["digest"] for name, use in inputs.items()
-                              if use.get("digest") and not use["loaded"]})
-        for name in (os.path.relpath(path, top) for path in paths):
-            if inputs[name]["digest"].startswith(NAMES_ONLY):
-                self._groups[name] = [one for one in inputs if inputs[one].get("digest")]
-            else:
-                self._changed.append(name)
+        names = self._changed_in(top, [one for one in self._digests if not inputs[one]["loaded"]])
         if copy := os.environ.get("WINNOW_COPY"):  # The setup's subprocesses have written there.
-            self._changed += [name for name, use in inputs.items()
-                              if use.get("digest") and "*" not in name and name not in self._changed
-                              and changed_data({os.path.join(copy, name): use["digest"]})]
+            names += self._changed_in(copy, [one for one in self._digests
+                                             if "*" not in one and one not in names])
+        self._groups = [name for name in names if self._digests[name].startswith(NAMES_ONLY)]
+        self._changed = [name for name in names if name not in self._groups]
         self._changed += [name for name, value in differing.items()
                           if self._is_data(value, is_first_call)]
 
+    def _differs_under_new_name(self, path: str) -> bool:
+        """For a file that the setup has made with the current time in its path."""
+        earlier = [digest for name, digest in self._digests.items()
+                   if re.sub(r"\d", "", name) == re.sub(r"\d", "", path)]
+        is_of_setup = self._started <= (modified_time(path) or 0) <= self._setup_end
+        return bool(earlier) and is_of_setup and all(changed_data({path: one}) for one in earlier)
+
     def report_data(self, opened: list[str]) -> None:
         """The objective may have skipped the new files of a group."""
-        names = self._changed + [group for group, earlier in self._groups.items()
+        earlier = list(self._digests)
+        names = self._changed + [group for group in self._groups
                                  if _file_names(opened, group) != _file_names(earlier, group)]
+        names += [path for path in opened
+                  if path not in earlier and self._differs_under_new_name(path)]
         if names:
             agent.log("tag", CHANGED_TAG, f"the objective's data ({quoted(names)}) differs between "
                       "the first runs and later ones, so their results may not be comparable")

@@ -180,12 +180,14 @@ def a_skipped_file_of_a_dataset_is_no_data(lab):
 def data_that_a_subprocess_of_the_setup_changes_is_reported(lab):
     lab.write("raw.bin", "\0a")
     run(lab, """
-        os.system("cp raw.bin made.bin; sleep 0.02")
-        optuna.create_study().optimize(lambda trial: open("made.bin", "rb").read()[1], n_trials=1)
+        dated = f"at{time.time_ns()}.bin"
+        os.system(f"cp raw.bin made.bin; cp raw.bin {dated}; sleep 0.02")
+        optuna.create_study().optimize(
+            lambda trial: sum(open(one, "rb").read()[1] for one in ("made.bin", dated)), n_trials=1)
     """, slots=1)
     assert "differs" not in lab.winnow(*CONFIRM, "2").err
     lab.write("raw.bin", "\0b")
-    assert "data ('made.bin') differs" in lab.winnow(*CONFIRM, "3").err
+    assert "data ('made.bin', 'at" in lab.winnow(*CONFIRM, "3").err
 
 
 def repeats_do_not_wait_for_the_callbacks_of_a_running_script(lab):
