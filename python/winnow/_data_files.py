@@ -9,15 +9,16 @@ from __future__ import annotations
 import contextlib
 import fnmatch
 import glob
+import io
 import itertools
 import math
 import os
 import stat
 import time
 import zlib
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
-from winnow._write_times import without_gzip_time, without_write_time
+from winnow._run_times import GAP, STARTED, NewTime, split_times
 
 FILES_MAX = 50
 BLOCK_BYTES = 1 << 18
@@ -32,6 +33,7 @@ SAMPLE_BYTES = 1 << 14
 _FILE_CLOCK = 5
 # Starts the digest of a group whose content does not count.
 NAMES_ONLY = "names "
+_GZIP_MAGIC = b"\x1f\x8b\x08"
 
 
 def file_time() -> float:
@@ -52,16 +54,36 @@ def _is_group(path: str) -> bool:
     return "*" in path and not os.path.exists(path)
 
 
+def _without_gzip_time(block: bytes) -> bytes:
+    return block[:4] + block[8:] if block.startswith(_GZIP_MAGIC) else block
+
+
+def _split_content(content: bytes, modified: float) -> tuple[str, list[str]]:
+    """A time before this process began is data, such as the name of the latest dataset."""
+    if modified < STARTED - 1:
+        return "", []
+    return split_times(content.decode("latin-1"), STARTED, int(time.time()))
+
+
 def _file_digest(path: str) -> str:
-    """A small file that contains the time of its writing gets a second one without that, after a
-    `|`. The first still matches when only the file's date changes."""
+    """A small file that contains the time of this run gets a second one without that, as in
+    `DIGEST|SECOND@TIME@TIME`. The first still matches if a later run leaves the file alone."""
     with open(path, "rb") as file:
         status, checksum, block = os.fstat(file.fileno()), 0, b""
         for offset in range(0, size := status.st_size, max(BLOCK_BYTES, size // BLOCKS_MAX)):
             block = os.pread(file.fileno(), BLOCK_BYTES, offset)
-            checksum = zlib.crc32(without_gzip_time(block), checksum)
-    timeless = without_write_time(block, status.st_mtime) if size <= SAMPLE_BYTES else block
-    return f"{size} {checksum:x}" + (f"|{zlib.crc32(timeless):x}" if timeless != block else "")
+            checksum = zlib.crc32(_without_gzip_time(block), checksum)
+    rest, times = _split_content(block if size <= SAMPLE_BYTES else b"", status.st_mtime)
+    second = f"|{zlib.crc32(rest.replace(GAP, '').encode('latin-1')):x}" if times else ""
+    return "@".join([f"{size} {checksum:x}{second}", *times])
+
+
+def _alternatives(digest: str) -> set[str]:
+    return set(digest.partition("@")[0].split("|"))
+
+
+def _times(digest: str) -> list[str]:
+    return digest.split("@")[1:]
 
 
 def _members(group: str) -> list[str]:
@@ -88,7 +110,7 @@ def _group_digest(group: str, since: float) -> str | None:
         checksum = zlib.crc32(b"%d " % status.st_size, checksum)
         if position % stride == 0:
             with open(path, "rb") as file:
-                checksum = zlib.crc32(without_gzip_time(file.read(SAMPLE_BYTES)), checksum)
+                checksum = zlib.crc32(_without_gzip_time(file.read(SAMPLE_BYTES)), checksum)
     return f"{checksum:x}|{NAMES_ONLY}{names:x}" if paths else None
 
 
@@ -113,11 +135,40 @@ def _change_time(path: str) -> float | None:
 def _has_changed(path: str, known: str) -> bool:
     """A file that is gone cannot give other results."""
     now = _digest(path)
-    return now is not None and set(now.split("|")).isdisjoint(known.split("|"))
+    return now is not None and _alternatives(now).isdisjoint(_alternatives(known))
 
 
-def changed_data(digests: Mapping[str, str]) -> list[str]:
-    changed = [path for path, known in digests.items() if _has_changed(path, known)]
+def new_times(digests: Mapping[str, str]) -> list[NewTime]:
+    """In the files that have not changed otherwise."""
+    return [NewTime(path, old, new) for path, known in digests.items()
+            if _times(known) and not _has_changed(path, known)
+            for old, new in zip(_times(known), _times(_digest(path) or "")) if old != new]
+
+
+def earlier_contents(digests: Mapping[str, str]) -> dict[str, bytes]:
+    """Of the files that were generated again, and differ only in their times."""
+    contents = {}
+    for path, known in digests.items():
+        if _times(known) and (modified := modified_time(path)):
+            with io.FileIO(path) as file:  # Not the private copy that `open` may give.
+                text, times = _split_content(file.read(2 * SAMPLE_BYTES), modified)
+            for old in _times(known):
+                text = text.replace(GAP, old, 1)
+            content = text.encode("latin-1", "replace")
+            if times != _times(known) and f"{len(content)} {zlib.crc32(content):x}" in (
+                    _alternatives(known)):
+                contents[path] = content
+    return contents
+
+
+def changed_data(digests: Mapping[str, str], renewed: Iterable[NewTime] = ()) -> list[str]:
+    """A file with a time in its path is also compared with the one that has the new time, which
+    comes from `renewed` or from another of the files."""
+    pairs = set(digests.items())
+    for old, new in {(one.old, one.new) for one in (*renewed, *new_times(digests))}:
+        pairs.update([(os.path.relpath(full.replace(old, new)), known) for path, known in pairs
+                      if old in (full := os.path.abspath(path))])
+    changed = sorted({path for path, known in pairs if _has_changed(path, known)})
     files = [path for path in changed if not _is_group(path)]
     return files + [group for group in filter(_is_group, changed)
                     if not fnmatch.filter(files, group)]
@@ -150,7 +201,7 @@ class DataFiles:
                 self._times[path] = changed
                 # Trials may write other files to the directory of a group.
                 now = _is_group(path) and _digest(full, self._since)
-                if not now or self.digests[path] not in now.split("|"):
+                if not now or self.digests[path] not in _alternatives(now):
                     del self.digests[path]
         for path in opened:
             if path not in self._times and len(self.digests) < 2 * FILES_MAX:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import builtins
 import contextlib
 import copyreg
+import datetime
 import enum
 import functools
 import hashlib
@@ -13,12 +14,14 @@ import marshal
 import math
 import os
 import sys
+import time
 import types
 import zlib
 from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
 from winnow._inspection import guarded, instance_dict
+from winnow._run_times import GAP, LAUNCH_S, STARTED, is_clock_reading, split_times
 from winnow._wrapping import Wrapper
 
 _T = TypeVar("_T")
@@ -30,6 +33,9 @@ ITEMS_MAX = 2000
 # The rest of a value is left out.
 NODES_MAX = 20_000
 DEPTH_MAX = 100
+# Longer lists and texts are data, in which times count.
+SETTINGS_MAX = 200
+SETTING_CHARS_MAX = 4096
 
 _SCALARS = frozenset({type(None), bool, int, float, complex, str, bytes})
 # The objects of these packages provide a service. Their state says nothing about results.
@@ -228,7 +234,7 @@ class Digester:
         if _is_service(value) or (is_users and "logging" in _packages(kind)):
             return ""
         if issubclass(kind, os.PathLike):
-            return repr(os.fspath(value))
+            return self._describe(os.fspath(value))
         data = self._data(value)
         if data is not None:
             return data
@@ -309,3 +315,34 @@ class Digester:
         self._nodes += min(array.nbytes, ARRAY_BYTES_MAX) * NODES_MAX // (8 * ARRAY_BYTES_MAX)
         data = _thinned(array, array.itemsize).ravel()
         return f"{array.shape} {array.dtype.str} {zlib.crc32(data.view('u1'))}"
+
+
+class TimelessDigester(Digester):
+    """Leaves out the time of this run. `times` has what the last value contained, with "" for a
+    reading of a clock."""
+
+    def digest(self, value: Any) -> str:
+        self.times: list[str] = []
+        return super().digest(value)
+
+    def _without_times(self, value: Any) -> Any:
+        if self._nodes > SETTINGS_MAX:
+            return value
+        kind = type(value)
+        if kind is float and is_clock_reading(STARTED, value):
+            self.times.append("")
+            return GAP
+        if kind is datetime.datetime or (kind is int and STARTED - LAUNCH_S <= value < 1 << 64) or (
+                kind is str and len(value) <= SETTING_CHARS_MAX):
+            rest, times = split_times(str(value), STARTED - LAUNCH_S, int(time.time()))
+            self.times += times
+            return rest if times else value
+        return value
+
+    def _describe(self, value: Any) -> str:
+        return super()._describe(self._without_times(value))
+
+    def _items(self, items: Any) -> str:
+        if len(items) <= SETTINGS_MAX and self._nodes <= SETTINGS_MAX:
+            items = type(items)(map(self._without_times, items))
+        return super()._items(items)

@@ -20,9 +20,10 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 from winnow._dependencies import Dependencies, imported_names, instructions
-from winnow._digest import Digester, text_hash
+from winnow._digest import Digester, TimelessDigester, text_hash
 from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
+from winnow._run_times import TIMES_MAX, NewTime
 
 TAG_CHARS_MAX = 8000
 MODULES_MAX = 50
@@ -114,8 +115,10 @@ class Fingerprint:
         self.code = {name: digest for name, digest in code_hashes(used, ranges).items()
                      if used.functions[name] is not root}
         self._add_modules(used.imports, ranges)
-        self._digester = Digester(_is_users)
+        self._digester = TimelessDigester(_is_users)
         self.values: dict[str, str] = {}
+        # For the values with the time of this run: a hash without it, and then the times.
+        self._timeless: dict[str, list[str]] = {}
         self._parts: dict[str, list[str]] = {}
         self._variables = [name for name in used.values if name not in used.assigned]
         for name in self._variables:
@@ -146,6 +149,9 @@ class Fingerprint:
             if hasattr(kind, "fit") or hasattr(kind, "forward"):
                 parts[f"type({name})"] = kind.__qualname__  # Training changes the rest.
         self.values[name] = self._digester.digest(value)[:HASH_CHARS]
+        if times := self._digester.times:
+            self._timeless[name] = [self.values[name], *times[:TIMES_MAX]]
+            self.values[name] = Digester(_is_users).digest(value)[:HASH_CHARS]
         if depth < PART_DEPTH_MAX and len(self.values) < PARTS_MAX * 10:
             self._parts[name] = list(parts)
             for part, one in parts.items():
@@ -166,15 +172,28 @@ class Fingerprint:
                 values[name] = self.values[name]
         code = dict(self.code)
         while True:
+            timeless = {name: one for name, one in self._timeless.items() if name in values}
             text = json.dumps({"name": self.name[:100], "python": sys.implementation.cache_tag,
-                               "root": self.root, "code": code, "values": values})
+                               "root": self.root, "code": code, "values": values,
+                               "timeless": timeless})
             if len(text) <= TAG_CHARS_MAX:
                 return text
             max(values, code, key=len).popitem()
 
+    def _earlier_times(self, stored: dict[str, Any]) -> dict[str, list[str]]:
+        """Of the values that are the same apart from those."""
+        return {name: times for name, (digest, *times) in stored.get("timeless", {}).items()
+                if name in self._timeless and self._timeless[name][0] == digest}
+
+    def new_times(self, tags: list[str]) -> list[NewTime]:
+        return [NewTime(name, old, new) for tag in tags
+                for name, times in self._earlier_times(json.loads(tag)).items()
+                for old, new in zip(times, self._timeless[name][1:]) if old and old != new]
+
     def compare(self, tag: str, state: Set[str] = frozenset()) -> tuple[str | None, list[str]]:
         """Returns the name of the stored function if it is another one, and what has changed."""
         stored = json.loads(tag)
+        ignored = {*state, *self._earlier_times(stored)}
         same_python = stored["python"] == sys.implementation.cache_tag
         same_code = same_python and stored["root"] == self.root
         code = [name for name, digest in self.code.items()
@@ -182,6 +201,6 @@ class Fingerprint:
         changes = ["its code"] if same_python and not same_code else []
         changes += [f"the code of '{name}'" for name in code]
         changes += [f"the value of '{name}'" for name, digest in self.values.items()
-                    if stored["values"].get(name, digest) != digest and name not in state]
+                    if stored["values"].get(name, digest) != digest and name not in ignored]
         other = stored["name"] != self.name[:100] and (bool(changes) or not same_python)
         return stored["name"] if other else None, changes

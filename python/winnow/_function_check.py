@@ -12,7 +12,7 @@ import dataclasses
 import json
 import weakref
 
-from winnow._data_files import DataFiles, changed_data, file_time
+from winnow._data_files import DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
 from winnow._inspection import guarded
@@ -58,9 +58,9 @@ def _stored_data(study_id: str, where: list[str]) -> dict[str, str]:
 def has_results_of(fingerprint: Fingerprint, study_id: str, where: list[str]) -> bool:
     """For a stored study that need not be open."""
     state = _in_homes.get(study_id, _History()).state
-    return any(fingerprint.compare(tag, state) == (None, [])
-               for tag in _stored_tags(study_id, where, FUNCTION_TAG, VERSIONS_MAX)
-               ) and not changed_data(_stored_data(study_id, where))
+    tags = _stored_tags(study_id, where, FUNCTION_TAG, VERSIONS_MAX)
+    return any(fingerprint.compare(tag, state) == (None, []) for tag in tags) and not changed_data(
+        _stored_data(study_id, where), fingerprint.new_times(tags))
 
 
 class FunctionCheck:
@@ -77,13 +77,15 @@ class FunctionCheck:
             self._history = _in_homes.setdefault(study._info["id"], _History())
         self.fingerprint = self._take(ranges=False)
         stored = {} if study._home is None else _stored_data(study._info["id"], study._where)
-        self._changed_data = changed_data(stored)
+        renewed = self.fingerprint.new_times(self._stored(FUNCTION_TAG, VERSIONS_MAX))
+        self._new_times = renewed + new_times(stored)
+        self._changed_data = changed_data(stored, renewed)
         self._data = DataFiles(file_time(), {
             path: digest for path, digest in stored.items() if path not in self._changed_data})
         self._versions = self._compare_versions()
         # The fingerprints that the next result gets, by tag.
         self._unstored: dict[str, Fingerprint] = {}
-        if (None, []) not in self._versions:
+        if renewed or (None, []) not in self._versions:
             self._unstored[FUNCTION_TAG] = self.fingerprint
         if study._home is not None and study._info["open"]:
             self._unstored[RANGES_TAG] = self._take(ranges=True)
@@ -125,6 +127,17 @@ class FunctionCheck:
         another = "create another Study" if self._study._home is None else ANOTHER_STUDY
         return (f"{self._where} has results of {source}: {another}. If the results are "
                 "comparable, pass check_function=False")
+
+    def time_notice(self) -> str | None:
+        """The script may look for the earlier trials' files under the new time."""
+        if self._warned or self._study._home is None or not self._new_times:
+            return None
+        source = self._new_times[0].source
+        times = sorted({one.old for one in self._new_times if one.source == source})
+        shown = ", ".join(times[:CHANGES_SHOWN_MAX])
+        return (f"{self._where} keeps its trials, because only the time in '{source}' has changed. "
+                f"To load files that they saved, use their time ({shown}). If it affects the "
+                "results, pass new=True")
 
     def after(self, called: bool) -> str | None:
         if not called:

@@ -193,6 +193,8 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
     check = FunctionCheck(study, function)
     if options.check_function and (message := check.before()):
         warn(message)
+    if options.check_function and (message := check.time_notice()):
+        print(f"winnow: {message}", file=sys.stderr)
     catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
     task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words),
                 ReadObserver(named_files(check.fingerprint.strings)))

@@ -81,6 +81,10 @@ class LoadedFiles:
         if (text := read_text(path)) is not None:
             self.texts[name] = _text_version(name, text)
 
+    def reload_text(self, path: str) -> None:
+        if (name := self.relative(path)) in self.texts:
+            self.texts[name] = _text_version(name, read_text(path) or "")
+
     def note_write(self, path: Any) -> None:
         if (name := self.relative(path)) in self.texts or name in self.named:
             self.written.add(name)

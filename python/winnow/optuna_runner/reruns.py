@@ -14,7 +14,8 @@ import time
 from typing import Any
 
 from winnow._data_files import NAMES_ONLY, changed_data, modified_time
-from winnow.optuna_runner import agent, timestamps
+from winnow._run_times import is_clock_reading
+from winnow.optuna_runner import agent
 from winnow.optuna_runner.inputs import INPUT_LIST, read_text
 from winnow.optuna_runner.script import quoted
 from winnow.optuna_runner.script_files import installed_files
@@ -90,7 +91,7 @@ class Rerun:
         """Strings may have the time, and numbers and lists the results of earlier calls."""
         return hasattr(type(value), "shape") or (
             is_first_call and type(value) in (int, float, list, tuple)
-            and not timestamps.is_clock_reading(self._started, value))
+            and not is_clock_reading(self._started, value))
 
     def _changed_in(self, top: str, names: list[str]) -> list[str]:
         paths = changed_data({os.path.join(top, name): self._digests[name] for name in names})

@@ -4,12 +4,14 @@ brings the script's variables to the state that it left."""
 from __future__ import annotations
 
 import contextlib
+import io
 import os
 from typing import TYPE_CHECKING, Any
 
-from winnow._data_files import DataFiles, changed_data, file_time
+from winnow._data_files import DataFiles, changed_data, earlier_contents, file_time
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
+from winnow._run_times import NewTime, is_clock_reading
 from winnow.optuna_runner import sweep_file, timestamps, variables
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
@@ -32,7 +34,7 @@ class CallRecord:
         self._study = study
         self._arguments = arguments
         self._callbacks = list(arguments["callbacks"] or ())
-        self._renamed_data: dict[str, str] = {}  # Digests by this run's own timestamped paths.
+        self._new_names: list[NewTime] = []
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
@@ -85,19 +87,17 @@ class CallRecord:
     def _snapshot_path(self, call: dict[str, Any]) -> str:
         return os.path.join(self._run.directory, "".join(call["sweeps"][:1]), "snapshot")
 
-    def _keep_earlier_names(self, call: dict[str, Any]) -> None:
+    def _keep_earlier_names(self, call: dict[str, Any], contents: dict[str, bytes]) -> None:
         earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
         texts = [read_text(path) or "" for path in call.get("data", {})]
+        texts += map(os.fsdecode, contents.values())
         used = sorted(name for name in renewed
                       if not name[0].isdigit() or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return
         for name, text in renewed.items():
-            old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
-            for path, digest in call.get("data", {}).items():
-                if old in (full := os.path.abspath(path)):
-                    self._renamed_data[os.path.relpath(full.replace(old, new))] = digest
+            self._new_names.append(NewTime(name, *map(os.path.normpath, (earlier[name], text))))
             self._stamps[name].set(type(self._stamps[name].get())(earlier[name]))
         for path in sorted(self._driver.open_files.directories, reverse=True):
             if any(os.path.basename(os.path.normpath(text)) in path for text in renewed.values()):
@@ -106,6 +106,15 @@ class CallRecord:
         self._driver.warn_once("stamps", f"'{used[0].rpartition(' ')[2]}' keeps its value from the "
                                f"interrupted run, '{earlier[used[0]]}'")
         self._inspect()
+
+    def _keep_earlier_contents(self, contents: dict[str, bytes]) -> None:
+        """Undoes writes of the setup that could not be held back. With the new time in a config,
+        the remaining trials would save their models in another directory."""
+        for path, content in contents.items():
+            with io.FileIO(path, "w") as file:
+                file.write(content)
+            self._driver.loaded.reload_text(path)
+            self._driver.warn_once("stamps", f"'{path}' keeps the time from the interrupted run")
 
     def _changed_settings(self, earlier: dict[str, Any], settings: dict[str, Any]) -> list[str]:
         changed = [key for key, value in earlier["settings"].items() if settings[key] != value]
@@ -125,12 +134,11 @@ class CallRecord:
         """The snapshot checks the variables in `state`."""
         now = self._identity()
         inputs = [name for name in variables.differences(earlier["inputs"], now["inputs"])
-                  if not timestamps.is_clock_reading(self._driver.started,
-                                                     self._used.values.get(name))
+                  if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
         found = {"the code of": code, "the value of": inputs,
-                 "the file": changed_data({**earlier.get("data", {}), **self._renamed_data}),
+                 "the file": changed_data(earlier.get("data", {}), self._new_names),
                  "the setting": self._changed_settings(earlier, now["settings"])}
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
 
@@ -153,8 +161,9 @@ class CallRecord:
         if index is None:
             return None
         earlier: dict[str, Any] = calls[index]
+        contents = earlier_contents(earlier.get("data", {}))
         if driver.is_exact:
-            self._keep_earlier_names(earlier)
+            self._keep_earlier_names(earlier, contents)
         path = self._snapshot_path(earlier)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
@@ -171,6 +180,7 @@ class CallRecord:
             raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:
             self._restore(earlier, path, progress)
+            self._keep_earlier_contents(contents)
         else:
             if names := quoted(list(progress["variables"])):
                 driver.warn_once(f"reset {names}", "with --study-only, the earlier trials' changes "

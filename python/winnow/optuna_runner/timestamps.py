@@ -4,7 +4,6 @@ it would not find the files of the trials that are kept."""
 from __future__ import annotations
 
 import argparse
-import datetime
 import re
 import time
 from collections.abc import Iterator, Mapping
@@ -55,11 +54,3 @@ def renewed(earlier: Mapping[str, str], now: Mapping[str, Location]) -> dict[str
     texts = {name: str(now[name].get()) for name in earlier.keys() & now.keys()}
     return {name: text for name, text in texts.items() if text != earlier[name]
             and re.sub(r"\d", "", text) == re.sub(r"\d", "", earlier[name])}
-
-
-def is_clock_reading(started: int, value: Any) -> bool:
-    """Objectives use these to print how long they have run."""
-    if type(value) is datetime.datetime:
-        value = value.timestamp()
-    return type(value) is float and any(
-        0 <= now - value <= time.time() - started for now in (time.time(), time.monotonic()))

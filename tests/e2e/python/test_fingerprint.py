@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Changes to what a function depends on are noticed, and nothing else is."""
 
+import contextlib
 import datetime
+import io
 import os
 import pathlib
 import subprocess
@@ -20,6 +22,7 @@ if "WINNOW_UNDER_TEST" in os.environ:
 import winnow  # noqa: E402
 from winnow import _dependencies  # noqa: E402
 from winnow._fingerprint import Fingerprint  # noqa: E402
+from winnow._run_times import split_times  # noqa: E402
 
 UNIT = {"x": winnow.uniform(0, 1)}
 IMPORTS = "import collections, dataclasses, fractions, functools, logging, os, random, threading\n"
@@ -171,6 +174,40 @@ class FingerprintTest(unittest.TestCase):
         search(2, "2020-01-01 09:00")
         with self.assertWarnsRegex(UserWarning, r"changed: the file '[^']*read.csv'\)"):
             search(3, "2020-01-01 09:01")
+
+    def test_times_of_this_run(self):
+        now = datetime.datetime(2026, 1, 31, 9, 5, 7, 123456)
+        second = int(now.timestamp())
+        for form in ("%Y%m%d-%H%M", "%F %T.%f", "%F/%H-%M-%S", "%y%m%d%H%M%S", "%d.%m.%Y, %T",
+                     "%b%d_%H-%M-%S", "%m%d_%H%M%S_%f", "%F_%Hh%Mm%S", "%s", "%s.%f", "%s123"):
+            with self.subTest(form):
+                text = f"resnet50_{now:{form}}_01.pt"
+                self.assertEqual(split_times(text, second, second)[1], [f"{now:{form}}"])
+                self.assertEqual(split_times(text, second + 60, second + 10**6), (text, []))
+        for text in "2026-01-31", f"0.{second}", f"{now}\n" * 100:
+            self.assertEqual(split_times(text, second, second), (text, []))
+
+    def test_timestamped_directory(self):
+        source = ("def f(t):\n print('called', began)\n"
+                  " return float((dict(config)['out'] / 'data').read_text())")
+
+        def search(fold, data):
+            stamp = f"{datetime.datetime.now():%Y%m%d-%H%M%S.%f}"
+            (out := self.directory / f"{stamp}-fold{fold}").mkdir()
+            (out / "data").write_text(str(data))
+            os.utime(out / "data", (1, 1))
+            (scope := cell(source)).update(config={"out": out}, began=time.perf_counter())
+            with contextlib.redirect_stdout(io.StringIO()) as said:
+                with contextlib.redirect_stderr(said):
+                    best = winnow.minimize(scope["f"], UNIT, trials=1, home=self.directory / "lab")
+            self.assertEqual(best.value, data)
+            return stamp, said.getvalue()
+
+        versions = (1, 5), (2, 5), (1, 6)
+        for version, (stamp, first) in zip(versions, [search(*one) for one in versions]):
+            self.assertIn("called", first)
+            self.assertNotIn("called", second := search(*version)[1])
+            self.assertIn(f"use their time ({stamp})", second)
 
     def test_unknown_bytecode_gives_no_warning(self):
         self.assertTrue(_dependencies.knows_bytecode())

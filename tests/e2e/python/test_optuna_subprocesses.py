@@ -196,6 +196,23 @@ def later_files_are_backed_up_against_deletion(lab):
     assert "removed 'model';" in tune(lab)[2]
 
 
+def a_config_from_a_shell_keeps_its_directory(lab):
+    write(lab, """
+        os.system("out=runs/$(date +%F_%H%M%S.%N); mkdir -p $out; echo $out >config; sleep 0.1")
+        OUT = open("config").read().strip()
+        def objective(trial):
+            open(f"{open('config').read().strip()}/{trial.number}", "w").close()
+            if trial.number < 2: interrupt(f"once{trial.number}")
+            return 0
+        optuna.create_study().optimize(objective, n_trials=4)
+        print(*sorted(os.listdir(OUT)))
+    """)
+    for status in 130, 130, 0:
+        _, output, errors = tune(lab, status=status)
+        assert "changed" not in errors, errors
+    equal(output, "0 1 2 3\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -204,4 +221,4 @@ else:
          a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
          a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
-         later_files_are_backed_up_against_deletion)
+         later_files_are_backed_up_against_deletion, a_config_from_a_shell_keeps_its_directory)
