@@ -166,7 +166,7 @@ struct rec_sweep_state {
     enum sweep_state state;
     enum sweep_end end; /* of a finished one; the record's cause says it in words */
     bool by_user;       /* steered, not decided by the engine */
-    /* Stopped: attempts that run may end by themselves. Running: only the trials that
+    /* Stopped: running attempts are allowed to finish. Running: only the trials that
      * the user has asked for run, and then the previous state returns. */
     bool drain;
     bool ends_standby; /* trials stood by at a rung: they are over; not kept */

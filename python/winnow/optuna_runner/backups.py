@@ -13,7 +13,7 @@ import os
 import pathlib
 import shutil
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from winnow._data_files import BLOCK_BYTES, file_time, modified_time
 from winnow.optuna_runner.script import notify, quoted
@@ -23,6 +23,10 @@ ENTRIES_MAX = 50_000
 DIRECTORY_ENTRIES_MAX = 5000  # So that a dataset leaves room for other directories.
 # The remaining files get hard links, which survive only their deletion or replacement.
 COPIED_BYTES_MAX = 1 << 28
+# Of those that were written after the script's exit.
+LATE_FILES_MAX = 1000
+# Such a file probably belongs to a running program, if it is no older than this.
+IN_USE_S = 60
 # After its last trial, a script may still close its files.
 CLOSING_S = 60
 # The same for libraries, after the script's exit handlers.
@@ -93,20 +97,36 @@ class Backups:
         self._run, self._top, self._started = run, os.getcwd(), file_time()
         self._directory = os.path.join(run.directory, f"backup-{os.urandom(3).hex()}")
         self._files: dict[str, os.stat_result] = {}
+        self._links: dict[str, str] = {}  # With their targets.
         self._end = _end_of_writes(run)
         is_of_trials = _time_filter(run)
         for entry in itertools.islice(_entries(self._top, os.path.realpath(home)), ENTRIES_MAX):
             with contextlib.suppress(OSError):
                 if entry.is_file(follow_symlinks=False) and is_of_trials(entry.stat().st_mtime):
-                    for path in {entry.path, entry.path.removesuffix("-wal")}:
-                        self._files[path] = os.stat(path)
+                    self._files[entry.path] = entry.stat()
+                    if (database := entry.path.removesuffix("-wal")) != entry.path:
+                        self._files[database] = os.stat(database)
+                elif entry.is_symlink() and entry.is_dir():
+                    self._links[entry.path] = os.path.realpath(entry.path)
+        self._limit_late_files()
         self._copy()
 
     def _backup_of(self, path: str) -> str:
-        return os.path.join(self._directory, os.path.relpath(path, self._top))
+        return os.path.join(self._directory, path.removeprefix(self._top).lstrip(os.sep))
 
     def _is_late(self, path: str) -> bool:
         return self._files[path].st_mtime > self._end
+
+    def _is_in_use(self, path: str) -> bool:
+        return (self._is_late(path) and self._files[path].st_mtime > self._started - IN_USE_S
+                and os.path.exists(path))
+
+    def _limit_late_files(self) -> None:
+        """Those in the fullest directories are most likely a new dataset."""
+        late = list(filter(self._is_late, self._files))
+        counts = collections.Counter(map(os.path.dirname, late))
+        for path in sorted(late, key=lambda one: counts[os.path.dirname(one)])[LATE_FILES_MAX:]:
+            del self._files[path]
 
     def _copy(self) -> None:
         total = 0
@@ -131,13 +151,25 @@ class Backups:
     def _has_lost_content(self, path: str) -> bool:
         with contextlib.suppress(OSError):
             has_grown = os.path.getsize(path) > self._files[path].st_size
-            is_rewritten = self._has_changed(path) and not self._is_late(path)
+            is_rewritten = self._has_changed(path)
             if not self._has_backup(path):
                 return is_rewritten and not has_grown
             if (has_lost := _has_lost_rows(path, backup := self._backup_of(path))) is not None:
                 return has_lost
             return is_rewritten and not _starts_with(path, backup)
         return True
+
+    def _report_links(self) -> None:
+        for link, target in self._links.items():
+            if os.path.realpath(link) != target and any(
+                    path.startswith(target + os.sep) for path in self._files):
+                self._report([link], f"is in '{os.path.relpath(target, self._top)}'")
+
+    def _report(self, paths: Iterable[str], remedy: str) -> None:
+        if names := sorted(os.path.relpath(path, self._top) for path in paths):
+            notify("while the script ran again up to optimize, a library or another process "
+                   f"changed or removed {quoted(names)}; the content that the earlier trials "
+                   f"left {remedy}")
 
     def close(self, stores: tuple[str, ...]) -> None:
         """Keeps only the backups that are needed. The paths that start with one of `stores` belong
@@ -156,9 +188,7 @@ class Backups:
         self._run.save()
         if not saved:
             shutil.rmtree(self._directory, ignore_errors=True)
-        for paths, remedy in ((saved, f"is in '{os.path.relpath(self._directory, self._top)}'"),
-                              (lost - saved, "was too large for a backup")):
-            if names := sorted(os.path.relpath(path, self._top) for path in paths):
-                notify("while the script ran again up to optimize, a library or another process "
-                       f"changed or removed {quoted(names)}; the content that the earlier trials "
-                       f"left {remedy}")
+        reported = {path for path in lost if not self._is_in_use(path)}
+        self._report(reported & saved, f"is in '{os.path.relpath(self._directory, self._top)}'")
+        self._report(reported - saved, "was too large for a backup")
+        self._report_links()

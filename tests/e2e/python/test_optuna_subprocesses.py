@@ -2,6 +2,7 @@
 """Resuming Optuna scripts whose files are used by subprocesses and native libraries."""
 import importlib.util
 import os
+import pathlib
 import sqlite3
 import sys
 from pathlib import Path
@@ -181,19 +182,25 @@ def files_that_the_setup_writes_may_have_another_time(lab):
     assert "'OUT' keeps its value" in errors, errors
 
 
-def later_files_are_backed_up_against_deletion(lab):
+def later_files_are_backed_up(lab):
     write(lab, """
-        os.system("date +%N >status; rm -f model")
+        os.system("date +%N >status; rm -f model; mkdir $$; ln -sfn $$ latest")
         def objective(trial):
+            note("latest/log", "")
             interrupt("once")
             return 0
         optuna.create_study().optimize(objective, n_trials=2)
     """)
     tune(lab, status=130)
-    for name in "status", "model":
-        later = os.path.getmtime(path := lab.write(f"work/{name}", "of another program")) + 5
+    first = os.readlink(lab.path("work", "latest"))
+    for name in "status", "model", *(f"dataset/{number}" for number in range(1100)):
+        later = os.path.getmtime(path := lab.write(f"work/{name}", "edited")) + 5
         os.utime(path, (later, later))
-    assert "removed 'model';" in tune(lab)[2]
+    errors = tune(lab)[2]
+    assert "removed 'model';" in errors and f"left is in '{first}'" in errors, errors
+    backups = pathlib.Path(lab.path()).rglob("backup-*/*")
+    equal({one.name: one.read_text() for one in backups if one.is_file()},
+          {"status": "edited", "model": "edited"})
 
 
 def a_config_from_a_shell_keeps_its_directory(lab):
@@ -221,4 +228,4 @@ else:
          a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
          a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
-         later_files_are_backed_up_against_deletion, a_config_from_a_shell_keeps_its_directory)
+         later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory)
