@@ -141,10 +141,11 @@ static void print_warnings(struct local *local, json_t *owned_texts)
     json_object_foreach(texts, kind, text)
     {
         AUTO_STRBUF struct strbuf options = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
-        if (local->config->sweep_id_out != NULL && local->config->request.sweep != NULL
-            && (strcmp(kind, WARNING_CODE_CHANGE) == 0
-                || strcmp(kind, WARNING_CHANGED_DATA) == 0)) {
-            continue; /* `confirm` prints it with its result */
+        if (local->config->sweep_id_out != NULL
+            && (strcmp(kind, WARNING_CHANGED_DATA) == 0
+                || (strcmp(kind, WARNING_CODE_CHANGE) == 0
+                    && local->config->request.sweep != NULL))) {
+            continue; /* `confirm` or `reproduce` prints it with its result */
         }
         if (strcmp(kind, WARNING_REUSABLE) == 0) {
             where_add_options(&(struct where){ .home = local->config->home }, &options);
