@@ -98,7 +98,7 @@ class Fingerprint:
     """`code` and `values` have hashes by name. `words` has the attribute names in the code."""
 
     def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
-        used = Dependencies(_is_users, ranges)
+        used = self.used = Dependencies(_is_users, ranges)
         used.add_function(function)
         for name, value in list(used.suggested.items()):
             if type(value) in (list, tuple, dict):

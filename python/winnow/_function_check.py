@@ -12,11 +12,13 @@ import dataclasses
 import json
 import weakref
 
+from winnow._best_so_far import BestSoFar
 from winnow._data_files import DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
 from winnow._inspection import guarded
 from winnow._program import ask
+from winnow._reads import named_files
 from winnow._space import SearchSpace
 from winnow._study import Study
 from winnow._trial import Objective
@@ -24,6 +26,7 @@ from winnow._trial import Objective
 FUNCTION_TAG = "python.function"
 RANGES_TAG = "python.function_with_ranges"
 DATA_TAG = "python.data_files"
+BEST_TAG = "python.best_so_far"
 CHANGES_SHOWN_MAX = 5
 VERSIONS_MAX = 100
 
@@ -90,6 +93,8 @@ class FunctionCheck:
         if study._home is not None and study._info["open"]:
             self._unstored[RANGES_TAG] = self._take(ranges=True)
         self._warned = False
+        self._best = BestSoFar(self.fingerprint.used)
+        self._best_tag: str | None = None
 
     def _take(self, ranges: bool) -> Fingerprint:
         return take_fingerprint(self._function, self._study._space, ranges)
@@ -139,6 +144,16 @@ class FunctionCheck:
                 f"To load files that they saved, use their time ({shown}). If it affects the "
                 "results, pass new=True")
 
+    def before_first_trial(self) -> str | None:
+        if self._study._home is None or not self._versions:
+            return None
+        self._best_tag = next(iter(self._stored(BEST_TAG, 1)), None)
+        if self._best_tag is None:
+            return None
+        files = [path for path in named_files(self.fingerprint.strings)
+                 if path not in self._data.digests]
+        return self._best.protect(self._best_tag, files, self._study._home)
+
     def after(self, called: bool) -> str | None:
         if not called:
             return self._not_called()
@@ -174,6 +189,8 @@ class FunctionCheck:
         if self._study._home is None:
             self._history.tags += tags.values()
             return {}
+        if self._best_tag is None and (best := self._best.tag()):
+            self._best_tag = tags[BEST_TAG] = best
         if self._data.update(opened):
             digests = dict(self._data.digests)
             while len(text := json.dumps(digests)) > TAG_CHARS_MAX:

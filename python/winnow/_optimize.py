@@ -88,6 +88,8 @@ class _Run:
                 with uninterrupted():
                     trial = self._study.ask()
                     self._running[trial.number] = trial
+                    if not self.started and (message := self._check.before_first_trial()):
+                        warn(message)
                     self._workers.start(trial)
             except StudyEnded:
                 break

@@ -209,6 +209,26 @@ class FingerprintTest(unittest.TestCase):
             self.assertNotIn("called", second := search(*version)[1])
             self.assertIn(f"use their time ({stamp})", second)
 
+    def test_best_model_is_backed_up(self):
+        for number, (setup, best) in enumerate((
+                ("b = float('inf')", "b"), ("b = {'loss': 9}", "b['loss']"), ("b = [9]", "b[0]"),
+                ("class C: pass\nb = C(); b.loss = 9", "b.loss"))):
+            def search(trials, scope=None):
+                scope = scope or {**cell(setup), "out": self.directory, "calls": 0, "total": 0.0}
+                exec("def f(t):\n global b, calls, total\n loss = t.number + 0.5\n"
+                     f" if calls < 9 and loss < {best}:\n  {best} = loss\n"
+                     "  (out / 'best.txt').write_text(str(loss))\n"
+                     " calls += 1; total += loss\n return loss", scope)
+                winnow.minimize(scope["f"], UNIT, trials=trials, home=home)
+                return scope
+
+            home = self.directory / f"lab{number}"
+            search(2, search(1))  # It still has the score.
+            search(2)  # No trial is left.
+            with self.assertWarnsRegex(UserWarning, "trials changed 'b.*backup of .*best.txt"):
+                search(3)
+            self.assertEqual([one.read_text() for one in home.rglob("best.txt")], ["0.5"])
+
     def test_unknown_bytecode_gives_no_warning(self):
         self.assertTrue(_dependencies.knows_bytecode())
         _dependencies.knows_bytecode.cache_clear()
