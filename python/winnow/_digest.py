@@ -332,8 +332,9 @@ class TimelessDigester(Digester):
         if kind is float and is_clock_reading(STARTED, value):
             self.times.append("")
             return GAP
-        if kind is datetime.datetime or (kind is int and STARTED - LAUNCH_S <= value < 1 << 64) or (
-                kind is str and len(value) <= SETTING_CHARS_MAX):
+        if (issubclass(kind, datetime.datetime)
+                or (kind is int and STARTED - LAUNCH_S <= value < 1 << 64)
+                or (kind is str and len(value) <= SETTING_CHARS_MAX)):
             rest, times = split_times(str(value), STARTED - LAUNCH_S, int(time.time()))
             self.times += times
             return rest if times else value

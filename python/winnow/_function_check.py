@@ -137,12 +137,12 @@ class FunctionCheck:
         """The script may look for the earlier trials' files under the new time."""
         if self._warned or self._study._home is None or not self._new_times:
             return None
-        source = self._new_times[0].source
-        times = sorted({one.old for one in self._new_times if one.source == source})
-        shown = ", ".join(times[:CHANGES_SHOWN_MAX])
-        return (f"{self._where} keeps its trials, because only the time in '{source}' has changed. "
-                f"To load files that they saved, use their time ({shown}). If it affects the "
-                "results, pass new=True")
+        name = min(self._new_times, key=lambda one: len(one.old))  # Others have fractions.
+        times = sorted({one.old for one in self._new_times if one.new == name.new})
+        return (f"{self._where} keeps its trials, which ran with another time in '{name.source}' "
+                f"({', '.join(times[:CHANGES_SHOWN_MAX])}); if that affects the results, pass "
+                "new=True. Their files keep their names: to find a model after resuming, store "
+                "its path with trial.set_user_attr")
 
     def before_first_trial(self) -> str | None:
         if self._study._home is None or not self._versions:

@@ -207,7 +207,7 @@ class FingerprintTest(unittest.TestCase):
         for version, (stamp, first) in zip(versions, [search(*one) for one in versions]):
             self.assertIn("called", first)
             self.assertNotIn("called", second := search(*version)[1])
-            self.assertIn(f"use their time ({stamp})", second)
+            self.assertIn(f"another time in 'config' ({stamp})", second)
 
     def test_best_model_is_backed_up(self):
         for number, (setup, best) in enumerate((
