@@ -145,6 +145,11 @@ def new_times(digests: Mapping[str, str]) -> list[NewTime]:
             for old, new in zip(_times(known), _times(_digest(path) or "")) if old != new]
 
 
+def timestamped(paths: Iterable[str]) -> dict[str, str]:
+    """The digests of those that contain the time of this run."""
+    return {path: digest for path in paths if _times(digest := _digest(path) or "")}
+
+
 def earlier_contents(digests: Mapping[str, str]) -> dict[str, bytes]:
     """Of the files that were generated again, and differ only in their times."""
     contents = {}

@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import collections
 import contextlib
+import fnmatch
 import glob
 import io
 import itertools
@@ -13,9 +14,11 @@ import os
 import pathlib
 import shutil
 import sys
+import time
 from collections.abc import Callable, Iterable, Iterator
 
 from winnow._data_files import BLOCK_BYTES, file_time, modified_time
+from winnow._run_times import GAP, STARTED, split_times
 from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.state import Run
 
@@ -85,8 +88,8 @@ def _time_filter(run: Run) -> Callable[[float], bool]:
     """Whether a file with that time may have results of trials."""
     calls = [(call.get("start", math.inf), call.get("end", math.inf))
              for call in run.record["calls"]]
-    return lambda time: any(start <= time <= end for start, end in calls) and not any(
-        start <= time < end for start, end in run.record.get("setups", []))
+    return lambda when: any(start <= when <= end for start, end in calls) and not any(
+        start <= when < end for start, end in run.record.get("setups", []))
 
 
 class Backups:
@@ -99,23 +102,31 @@ class Backups:
         self._files: dict[str, os.stat_result] = {}
         self._links: dict[str, str] = {}  # With their targets.
         self._end = _end_of_writes(run)
-        is_of_trials = _time_filter(run)
+        self._is_of_trials = _time_filter(run)
+        self._outputs = {path for call in run.record["calls"] for path in call.get("outputs", [])}
         for entry in itertools.islice(_entries(self._top, os.path.realpath(home)), ENTRIES_MAX):
             with contextlib.suppress(OSError):
-                if entry.is_file(follow_symlinks=False) and is_of_trials(entry.stat().st_mtime):
-                    self._files[entry.path] = entry.stat()
-                    if (database := entry.path.removesuffix("-wal")) != entry.path:
-                        self._files[database] = os.stat(database)
+                if entry.is_file(follow_symlinks=False):
+                    self._add(entry.path)
                 elif entry.is_symlink() and entry.is_dir():
-                    self._links[entry.path] = os.path.realpath(entry.path)
+                    self._links[entry.path] = os.readlink(entry.path)
+        for path in self._outputs:
+            self._add(path)
         self._limit_late_files()
         self._copy()
 
+    def _add(self, path: str) -> None:
+        with contextlib.suppress(OSError):
+            if self._is_of_trials((status := os.stat(path)).st_mtime):
+                self._files[path] = status
+                if (database := path.removesuffix("-wal")) != path:
+                    self._files[database] = os.stat(database)
+
     def _backup_of(self, path: str) -> str:
-        return os.path.join(self._directory, path.removeprefix(self._top).lstrip(os.sep))
+        return os.path.join(self._directory, path.removeprefix(self._top + os.sep).lstrip(os.sep))
 
     def _is_late(self, path: str) -> bool:
-        return self._files[path].st_mtime > self._end
+        return self._files[path].st_mtime > self._end and path not in self._outputs
 
     def _is_in_use(self, path: str) -> bool:
         return (self._is_late(path) and self._files[path].st_mtime > self._started - IN_USE_S
@@ -159,11 +170,24 @@ class Backups:
             return is_rewritten and not _starts_with(path, backup)
         return True
 
-    def _report_links(self) -> None:
-        for link, target in self._links.items():
-            if os.path.realpath(link) != target and any(
-                    path.startswith(target + os.sep) for path in self._files):
-                self._report([link], f"is in '{os.path.relpath(target, self._top)}'")
+    def _moved_links(self) -> dict[str, str]:
+        """Those that no longer lead to the trials' files, with the directory of these."""
+        moved = {link: os.path.realpath(os.path.join(os.path.dirname(link), target))
+                 for link, target in self._links.items()
+                 if os.path.islink(link) and os.readlink(link) != target}
+        return {link: top for link, top in moved.items()
+                if any(path.startswith(top + os.sep) for path in self._files)}
+
+    def restore_links(self) -> None:
+        """Those like `runs/latest`, whose targets differ only in the time of this run."""
+        for link, top in self._moved_links().items():
+            rest = split_times(os.readlink(link), STARTED, int(time.time()))[0]
+            if os.path.isdir(top) and fnmatch.fnmatch(self._links[link],
+                                                      glob.escape(rest).replace(GAP, "*")):
+                os.unlink(link)
+                os.symlink(self._links[link], link)
+                notify(f"'{os.path.relpath(link, self._top)}' keeps its target from the "
+                       f"interrupted run, '{self._links[link]}'")
 
     def _report(self, paths: Iterable[str], remedy: str) -> None:
         if names := sorted(os.path.relpath(path, self._top) for path in paths):
@@ -191,4 +215,5 @@ class Backups:
         reported = {path for path in lost if not self._is_in_use(path)}
         self._report(reported & saved, f"is in '{os.path.relpath(self._directory, self._top)}'")
         self._report(reported - saved, "was too large for a backup")
-        self._report_links()
+        for link, top in self._moved_links().items():
+            self._report([link], f"is in '{os.path.relpath(top, self._top)}'")

@@ -81,6 +81,10 @@ class LoadedFiles:
         if (text := read_text(path)) is not None:
             self.texts[name] = _text_version(name, text)
 
+    def text_paths(self) -> list[str]:
+        """Relative to the current directory."""
+        return [os.path.relpath(os.path.join(self._directory, name)) for name in self.texts]
+
     def reload_text(self, path: str) -> None:
         if (name := self.relative(path)) in self.texts:
             self.texts[name] = _text_version(name, read_text(path) or "")

@@ -548,6 +548,7 @@ class OptimizeCall:
         self._log(trial, result)
         self._warnings.check_result(trial, result, self._codec.lost, reference)
         self._call.note_reads(result.get("opened", []))
+        self._call.note_outputs(result.get("written", []))
         if self._options.shares_directory:
             self._check_modules(result.get("modules", {}), reference)
         self._driver.inputs[files.name].add_trial(self._record.get("data", {}), result)

@@ -8,7 +8,8 @@ import io
 import os
 from typing import TYPE_CHECKING, Any
 
-from winnow._data_files import DataFiles, changed_data, earlier_contents, file_time
+from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
+                                timestamped)
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
@@ -76,6 +77,7 @@ class CallRecord:
         self._driver.abandon_sweeps()
         added = {**self._identity(), "done": False, "sweeps": [],
                  "stamps": {name: str(one.get()) for name, one in self._stamps.items()},
+                 "configs": timestamped(self._driver.loaded.text_paths()),
                  "trials_before": len(all_trials(self._study)),
                  "n_trials": None if n_trials is None else int(n_trials)}
         calls.append(added)
@@ -90,7 +92,8 @@ class CallRecord:
     def _keep_earlier_names(self, call: dict[str, Any], contents: dict[str, bytes]) -> None:
         earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
-        texts = [read_text(path) or "" for path in call.get("data", {})]
+        texts = [read_text(path) or ""
+                 for path in (*call.get("data", {}), *call.get("configs", {}))]
         texts += map(os.fsdecode, contents.values())
         used = sorted(name for name in renewed
                       if not name[0].isdigit() or any(earlier[name] in text for text in texts))
@@ -161,13 +164,14 @@ class CallRecord:
         if index is None:
             return None
         earlier: dict[str, Any] = calls[index]
-        contents = earlier_contents(earlier.get("data", {}))
+        contents = earlier_contents({**earlier.get("configs", {}), **earlier.get("data", {})})
         if driver.is_exact:
             self._keep_earlier_names(earlier, contents)
         path = self._snapshot_path(earlier)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
         changes = " and ".join(self._changes(earlier, progress["variables"]))
+        driver.resumed_files.restore_links()
         # In another round of a loop, the script has skipped the work that it had saved.
         is_expected = self._run.record.get("failed") or any(
             earlier["context"].get(name, now) != now
@@ -200,6 +204,14 @@ class CallRecord:
     def note_reads(self, paths: list[str]) -> None:
         if self._data.update(paths):
             self.stored["data"] = self._data.digests
+            self._run.save()
+
+    def note_outputs(self, written: list[str]) -> None:
+        """Those of the first trial, for backups: a search of a large directory may miss them."""
+        if "outputs" not in self.stored:
+            self.stored["outputs"] = [
+                os.path.realpath(path) for path in (*named_files(self._used.strings()), *written)
+                if (modified_time(path) or 0) >= self.stored["start"]]
             self._run.save()
 
     def save(self, progress: dict[str, Any], is_last: bool) -> None:

@@ -12,7 +12,7 @@ import shutil
 import sys
 from typing import Any
 
-from winnow._data_files import modified_time
+from winnow._data_files import changed_data, modified_time
 from winnow._reads import ReadObserver
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.script import CannotResume
@@ -74,9 +74,15 @@ class ResumedFiles:
         if engine is not None and engine.url.database:
             self._databases.add(os.path.realpath(engine.url.database))
 
+    def restore_links(self) -> None:
+        if self._backups is not None:
+            with installed_files().paused():
+                self._backups.restore_links()
+
     def check_backups(self) -> None:
         if self._backups is None:
             return
+        self.restore_links()
         if "mlflow" in sys.modules:
             uri = sys.modules["mlflow"].get_tracking_uri()
             self._databases.add(os.path.realpath(uri.removeprefix("sqlite:///")))
@@ -108,6 +114,13 @@ class ResumedFiles:
                 raise CannotResume(f"the script reads '{path}' after a finished optimize, but "
                                    "later trials have changed that file")
 
+    def _unchanged_inputs(self) -> set[str]:
+        """These can differ only in their time, which the rest of the run must share."""
+        call = self._run.record["calls"][-1]
+        configs = call.get("configs", {})
+        return set(map(os.path.realpath,
+                       [*call.get("data", {}), *(configs.keys() - changed_data(configs))]))
+
     def release(self) -> None:
         if not self.is_active:
             return
@@ -118,8 +131,7 @@ class ResumedFiles:
             if not self._is_untouched(path) and os.path.getsize(path) > file.tell():
                 raise CannotResume(f"the script has opened '{os.path.relpath(path)}' again, to "
                                    "which the trials had written")
-        # These can differ only in their time, which the remaining trials must share.
-        data = set(map(os.path.realpath, self._run.record["calls"][-1].get("data", {})))
+        data = self._unchanged_inputs()
         with files.paused():  # After an edit, the script may write something else.
             for path, copy in files.copies.items():
                 is_due = path in held.values() or (self._is_untouched(path) and path not in data)

@@ -205,19 +205,38 @@ def later_files_are_backed_up(lab):
 
 def a_config_from_a_shell_keeps_its_directory(lab):
     write(lab, """
-        os.system("out=runs/$(date +%F_%H%M%S.%N); mkdir -p $out; echo $out >config; sleep 0.1")
-        OUT = open("config").read().strip()
+        os.system("out=runs/$(date +%F_%H%M%S.%N); mkdir -p $out; ln -sfn $out latest;"
+                  "echo $out | tee config >top; sleep 0.1")
+        OUT = open("top").read().strip()
+        with open("own", "w") as file: file.write(OUT)
+        open("own").close()
         def objective(trial):
             open(f"{open('config').read().strip()}/{trial.number}", "w").close()
             if trial.number < 2: interrupt(f"once{trial.number}")
             return 0
         optuna.create_study().optimize(objective, n_trials=4)
+        assert OUT == os.readlink("latest") == open("top").read().strip() == open("own").read()
         print(*sorted(os.listdir(OUT)))
     """)
     for status in 130, 130, 0:
         _, output, errors = tune(lab, status=status)
         assert "changed" not in errors, errors
     equal(output, "0 1 2 3\n")
+
+
+def a_named_output_is_backed_up_anywhere(lab):
+    write(lab, """
+        os.system("echo header >../table.csv")
+        def objective(trial):
+            note("../table.csv", "row")
+            if trial.number == 1: interrupt("once")
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3)
+    """)
+    tune(lab, status=130)
+    assert "removed '../table.csv';" in tune(lab)[2]
+    backup, = pathlib.Path(lab.path()).rglob("backup-*/**/table.csv")
+    equal(backup.read_text(), "header\nrow\nrow\n")
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -228,4 +247,5 @@ else:
          a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
          a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
-         later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory)
+         later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
+         a_named_output_is_backed_up_anywhere)
