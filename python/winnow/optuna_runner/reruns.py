@@ -97,6 +97,15 @@ class Rerun:
         paths = changed_data({os.path.join(top, name): self._digests[name] for name in names})
         return [os.path.relpath(path, top) for path in paths]
 
+    def _has_only_moved(self, name: str, copy: str, top: str) -> bool:
+        """A generated config may contain the working directory."""
+        text = read_text(os.path.join(copy, name))
+        if text is None or name not in self._digests:
+            return False
+        with tempfile.NamedTemporaryFile(dir=os.environ["WINNOW_TMP"], buffering=0) as moved:
+            moved.write(os.fsencode(text.replace(os.path.realpath(copy), top)))
+            return not changed_data({moved.name: self._digests[name]})
+
     def check_data(self, differing: dict[str, Any], is_first_call: bool) -> None:
         """`differing` has the objective's variables that had other values in the driver."""
         if not is_rerun(self._files) or not (inputs := self._inputs()):
@@ -106,8 +115,9 @@ class Rerun:
         top = os.environ.get("WINNOW_ORIGINAL", self._directory)
         names = self._changed_in(top, [one for one in self._digests if not inputs[one]["loaded"]])
         if copy := os.environ.get("WINNOW_COPY"):  # The setup's subprocesses have written there.
-            names += self._changed_in(copy, [one for one in self._digests
-                                             if "*" not in one and one not in names])
+            others = [one for one in self._digests if "*" not in one and one not in names]
+            names += [one for one in self._changed_in(copy, others)
+                      if not self._has_only_moved(one, copy, top)]
         self._groups = [name for name in names if self._digests[name].startswith(NAMES_ONLY)]
         self._changed = [name for name in names if name not in self._groups]
         self._changed += [name for name, value in differing.items()

@@ -206,6 +206,16 @@ optuna.create_study().optimize(objective, callbacks=[callback])
     equal((script.wait(), lab.json("best")["runs"]), (0, 3))
 
 
+def a_generated_config_may_name_the_directory(lab):
+    run(lab, """
+        import os
+        os.system("(pwd; date) >config; sleep 0.1")
+        optuna.create_study().optimize(lambda t: len(open("config").readlines()), n_trials=1)
+    """, slots=1)
+    errors = lab.winnow(*CONFIRM, "2").err
+    assert "differs" not in errors, errors
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -215,4 +225,5 @@ else:
          an_interrupted_script_keeps_its_best_model, a_study_with_a_timeout_can_be_confirmed,
          an_edit_does_not_reach_the_setup_of_later_trials, a_skipped_file_of_a_dataset_is_no_data,
          data_that_a_subprocess_of_the_setup_changes_is_reported,
-         repeats_do_not_wait_for_the_callbacks_of_a_running_script)
+         repeats_do_not_wait_for_the_callbacks_of_a_running_script,
+         a_generated_config_may_name_the_directory)
