@@ -8,15 +8,17 @@ import os
 import re
 import shutil
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import Any
 
 from winnow._data_files import file_time, modified_time
 from winnow._dependencies import ATTRIBUTES_MAX, Dependencies, instructions
 from winnow._inspection import guarded
+from winnow._run_times import STARTED, is_clock_reading
 
 # The instructions before a comparison that may load its operands.
 OPERANDS_LENGTH = 8
+STORED_MAX = 10
 
 
 def _compared_words(used: Dependencies) -> Iterator[str]:
@@ -31,8 +33,8 @@ def _compared_words(used: Dependencies) -> Iterator[str]:
 
 def _number(value: Any) -> Any:
     """Also from NumPy and PyTorch; None for anything else."""
-    if hasattr(type(value), "item") and value.shape == ():
-        value = value.item()
+    if hasattr(type(value), "shape"):
+        value = guarded(lambda: value.item(), default=None)
     return value if type(value) in (int, float) else None
 
 
@@ -59,23 +61,27 @@ class BestSoFar:
                 items = value.copy().items() if type(value) is dict else enumerate(value)
                 found.update({f"{name}[{key}]": one for key, one in items
                               if type(key) in (str, int) and str(key) in self._words})
-        return {name: guarded(_number, value, default=None) for name, value in found.items()}
+        return {name: _number(value) for name, value in found.items()}
 
-    def tag(self) -> str | None:
-        """The text to store, once a trial has put a score into one. Integers are counters."""
-        changed = {name: self._initial.get(name) for name, now in self._numbers().items()
-                   if type(now) is float and now != self._initial.get(name)}
-        return json.dumps({"since": self._since, "initial": changed}) if changed else None
+    def tag(self, params: Collection[Any]) -> str | None:
+        """The text to store, once a trial has put a score into one: not a counter, the time or one
+        of its own `params`."""
+        names = [name for name, now in self._numbers().items()
+                 if type(now) is float and now != self._initial.get(name)
+                 and not is_clock_reading(STARTED, now) and now not in map(_number, params)]
+        initial = {name: self._initial.get(name) for name in names[:STORED_MAX]}
+        return json.dumps({"since": self._since, "initial": initial}) if initial else None
 
     def protect(self, tag: str, files: list[str], home: str) -> str | None:
         """If one has its first value again, backs up those of `files` that trials have written, and
         returns a warning."""
         stored = json.loads(tag)
         names = [name for name, value in stored["initial"].items()
-                 if self._initial.get(name) == value]
-        outputs = [path for path in files if (modified_time(path) or 0) >= stored["since"]]
+                 if self._initial.get(name) == value
+                 and (name in self._initial or name.rpartition("[")[0] in self._names)]
         if not names:
             return None
+        outputs = [path for path in files if (modified_time(path) or 0) >= stored["since"]]
         return (f"earlier trials changed '{names[0]}', which starts again at "
                 f"{stored['initial'][names[0]]}, so a worse trial may replace their best model"
                 f"{_back_up(outputs, home) if outputs else ''}. Save a file for each trial, or "

@@ -21,7 +21,7 @@ from winnow._program import ask
 from winnow._reads import named_files
 from winnow._space import SearchSpace
 from winnow._study import Study
-from winnow._trial import Objective
+from winnow._trial import Objective, Trial
 
 FUNCTION_TAG = "python.function"
 RANGES_TAG = "python.function_with_ranges"
@@ -180,7 +180,7 @@ class FunctionCheck:
                     "pass new=True to start from scratch")
         return None
 
-    def tags(self, opened: list[str]) -> dict[str, str]:
+    def tags(self, trial: Trial, opened: list[str]) -> dict[str, str]:
         """For a trial with a result, and the files that it read. Failures leave the user free to
         fix the function."""
         unstored, self._unstored = self._unstored, {}
@@ -189,7 +189,7 @@ class FunctionCheck:
         if self._study._home is None:
             self._history.tags += tags.values()
             return {}
-        if self._best_tag is None and (best := self._best.tag()):
+        if self._best_tag is None and (best := self._best.tag(trial.params.values())):
             self._best_tag = tags[BEST_TAG] = best
         if self._data.update(opened):
             digests = dict(self._data.digests)

@@ -105,7 +105,7 @@ class _Run:
         if outcome.state is None:
             raise outcome.error or KeyboardInterrupt
         failed = outcome.state == "failed"
-        tags = {**outcome.tags, **({} if failed else self._check.tags(outcome.opened))}
+        tags = {**outcome.tags, **({} if failed else self._check.tags(trial, outcome.opened))}
         with uninterrupted():
             self._study._end(trial, outcome.state, outcome.results, outcome.cause, tags)
             del self._running[trial.number]

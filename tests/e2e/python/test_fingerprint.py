@@ -229,6 +229,14 @@ class FingerprintTest(unittest.TestCase):
                 search(3)
             self.assertEqual([one.read_text() for one in home.rglob("best.txt")], ["0.5"])
 
+    def test_compared_parameter_is_not_a_best_score(self):
+        source = "c = {'x': 0}\ndef f(t):\n c['x'] = t['x']\n return float(c['x'] > 0.5)"
+        for trials in 1, 2:
+            with warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("always", UserWarning)
+                winnow.minimize(cell(source)["f"], UNIT, trials=trials, home=self.directory / "lab")
+            self.assertEqual(caught, [])
+
     def test_unknown_bytecode_gives_no_warning(self):
         self.assertTrue(_dependencies.knows_bytecode())
         _dependencies.knows_bytecode.cache_clear()
