@@ -18,7 +18,7 @@ import time
 import zlib
 from collections.abc import Iterable, Mapping
 
-from winnow._run_times import GAP, STARTED, NewTime, split_times
+from winnow._run_times import GAP, PROCESS_START, STARTED, NewTime, split_times
 
 FILES_MAX = 50
 BLOCK_BYTES = 1 << 18
@@ -60,7 +60,7 @@ def _without_gzip_time(block: bytes) -> bytes:
 
 def _split_content(content: bytes, modified: float) -> tuple[str, list[str]]:
     """A time before this process began is data, such as the name of the latest dataset."""
-    if modified < STARTED - 1:
+    if modified < PROCESS_START:
         return "", []
     return split_times(content.decode("latin-1"), STARTED, int(time.time()))
 

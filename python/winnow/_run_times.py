@@ -45,7 +45,8 @@ def _process_start() -> float:
     return time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
 
 
-STARTED = int(_process_start())  # Forked trials keep it.
+PROCESS_START = _process_start()  # Forked trials keep it.
+STARTED = int(PROCESS_START)
 
 
 @functools.cache

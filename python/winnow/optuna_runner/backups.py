@@ -5,25 +5,20 @@ from __future__ import annotations
 
 import collections
 import contextlib
-import fnmatch
 import glob
 import io
-import itertools
 import math
 import os
 import pathlib
 import shutil
 import sys
-import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 
 from winnow._data_files import BLOCK_BYTES, file_time, modified_time
-from winnow._run_times import GAP, STARTED, split_times
+from winnow._walk import walk
 from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.state import Run
 
-ENTRIES_MAX = 50_000
-DIRECTORY_ENTRIES_MAX = 5000  # So that a dataset leaves room for other directories.
 # The remaining files get hard links, which survive only their deletion or replacement.
 COPIED_BYTES_MAX = 1 << 28
 # Of those that were written after the script's exit.
@@ -35,18 +30,6 @@ CLOSING_S = 60
 # The same for libraries, after the script's exit handlers.
 EXIT_S = 3
 _SQLITE_COMPANIONS = "-wal", "-shm", "-journal"
-
-
-def _entries(top: str, home: str) -> Iterator[os.DirEntry[str]]:
-    """Breadth first, without hidden ones."""
-    directories = collections.deque([top])
-    while directories:
-        with contextlib.suppress(OSError), os.scandir(directories.popleft()) as entries:
-            for entry in itertools.islice(entries, DIRECTORY_ENTRIES_MAX):
-                if not entry.name.startswith((".", "__pycache__")) and entry.path != home:
-                    if entry.is_dir(follow_symlinks=False):
-                        directories.append(entry.path)
-                    yield entry
 
 
 def _starts_with(path: str, other: str) -> bool:
@@ -100,17 +83,11 @@ class Backups:
         self._run, self._top, self._started = run, os.getcwd(), file_time()
         self._directory = os.path.join(run.directory, f"backup-{os.urandom(3).hex()}")
         self._files: dict[str, os.stat_result] = {}
-        self._links: dict[str, str] = {}  # With their targets.
         self._end = _end_of_writes(run)
         self._is_of_trials = _time_filter(run)
         self._outputs = {path for call in run.record["calls"] for path in call.get("outputs", [])}
-        for entry in itertools.islice(_entries(self._top, os.path.realpath(home)), ENTRIES_MAX):
-            with contextlib.suppress(OSError):
-                if entry.is_file(follow_symlinks=False):
-                    self._add(entry.path)
-                elif entry.is_symlink() and entry.is_dir():
-                    self._links[entry.path] = os.readlink(entry.path)
-        for path in self._outputs:
+        found = [one.path for one in walk(self._top, home) if one.is_file(follow_symlinks=False)]
+        for path in *self._outputs, *found:
             self._add(path)
         self._limit_late_files()
         self._copy()
@@ -135,7 +112,7 @@ class Backups:
     def _limit_late_files(self) -> None:
         """Those in the fullest directories are most likely a new dataset."""
         late = list(filter(self._is_late, self._files))
-        counts = collections.Counter(map(os.path.dirname, late))
+        counts = collections.Counter(os.path.dirname(path) for path in late)
         for path in sorted(late, key=lambda one: counts[os.path.dirname(one)])[LATE_FILES_MAX:]:
             del self._files[path]
 
@@ -170,25 +147,6 @@ class Backups:
             return is_rewritten and not _starts_with(path, backup)
         return True
 
-    def _moved_links(self) -> dict[str, str]:
-        """Those that no longer lead to the trials' files, with the directory of these."""
-        moved = {link: os.path.realpath(os.path.join(os.path.dirname(link), target))
-                 for link, target in self._links.items()
-                 if os.path.islink(link) and os.readlink(link) != target}
-        return {link: top for link, top in moved.items()
-                if any(path.startswith(top + os.sep) for path in self._files)}
-
-    def restore_links(self) -> None:
-        """Those like `runs/latest`, whose targets differ only in the time of this run."""
-        for link, top in self._moved_links().items():
-            rest = split_times(os.readlink(link), STARTED, int(time.time()))[0]
-            if os.path.isdir(top) and fnmatch.fnmatch(self._links[link],
-                                                      glob.escape(rest).replace(GAP, "*")):
-                os.unlink(link)
-                os.symlink(self._links[link], link)
-                notify(f"'{os.path.relpath(link, self._top)}' keeps its target from the "
-                       f"interrupted run, '{self._links[link]}'")
-
     def _report(self, paths: Iterable[str], remedy: str) -> None:
         if names := sorted(os.path.relpath(path, self._top) for path in paths):
             notify("while the script ran again up to optimize, a library or another process "
@@ -215,5 +173,3 @@ class Backups:
         reported = {path for path in lost if not self._is_in_use(path)}
         self._report(reported & saved, f"is in '{os.path.relpath(self._directory, self._top)}'")
         self._report(reported - saved, "was too large for a backup")
-        for link, top in self._moved_links().items():
-            self._report([link], f"is in '{os.path.relpath(top, self._top)}'")

@@ -13,7 +13,7 @@ from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
-from winnow.optuna_runner import sweep_file, timestamps, variables
+from winnow.optuna_runner import links, sweep_file, timestamps, variables
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
@@ -75,7 +75,8 @@ class CallRecord:
             notify(f"the script has continued after the interruption, so sweep {name} ends with "
                    "the trials that it has. Once the script has finished, its next run starts over")
         self._driver.abandon_sweeps()
-        added = {**self._identity(), "done": False, "sweeps": [],
+        made = calls[0].get("links", {}) if calls else links.find(self._driver.options.home)
+        added = {**self._identity(), "done": False, "sweeps": [], "links": links.targets(made),
                  "stamps": {name: str(one.get()) for name, one in self._stamps.items()},
                  "configs": timestamped(self._driver.loaded.text_paths()),
                  "trials_before": len(all_trials(self._study)),
@@ -100,7 +101,8 @@ class CallRecord:
         if not used:  # Only the script itself has them, and it writes those files again.
             return
         for name, text in renewed.items():
-            self._new_names.append(NewTime(name, *map(os.path.normpath, (earlier[name], text))))
+            old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
+            self._new_names.append(NewTime(name, old, new))
             self._stamps[name].set(type(self._stamps[name].get())(earlier[name]))
         for path in sorted(self._driver.open_files.directories, reverse=True):
             if any(os.path.basename(os.path.normpath(text)) in path for text in renewed.values()):
@@ -171,7 +173,6 @@ class CallRecord:
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
         changes = " and ".join(self._changes(earlier, progress["variables"]))
-        driver.resumed_files.restore_links()
         # In another round of a loop, the script has skipped the work that it had saved.
         is_expected = self._run.record.get("failed") or any(
             earlier["context"].get(name, now) != now
@@ -185,6 +186,7 @@ class CallRecord:
         if driver.is_exact:
             self._restore(earlier, path, progress)
             self._keep_earlier_contents(contents)
+            links.restore(earlier.get("links", {}))
         else:
             if names := quoted(list(progress["variables"])):
                 driver.warn_once(f"reset {names}", "with --study-only, the earlier trials' changes "

@@ -48,6 +48,7 @@ class ResumedFiles:
         for name in [name for call in calls for name in call["sweeps"]][-1:]:
             job = read_pickle(os.path.join(self._run.directory, name, "job"))
             files.directories = job.get("directories", set())
+        files.links = calls[0].get("links", {})
         files.exempt = (os.path.realpath(os.path.join(home, "optuna")),)
         files.protect(self._private, is_driver_host=True)
         self.is_active = True
@@ -74,15 +75,9 @@ class ResumedFiles:
         if engine is not None and engine.url.database:
             self._databases.add(os.path.realpath(engine.url.database))
 
-    def restore_links(self) -> None:
-        if self._backups is not None:
-            with installed_files().paused():
-                self._backups.restore_links()
-
     def check_backups(self) -> None:
         if self._backups is None:
             return
-        self.restore_links()
         if "mlflow" in sys.modules:
             uri = sys.modules["mlflow"].get_tracking_uri()
             self._databases.add(os.path.realpath(uri.removeprefix("sqlite:///")))
@@ -101,6 +96,7 @@ class ResumedFiles:
                             if self._is_untouched(path)}
             files.directories |= self._script.directories  # Their names may have the same second.
             self._later_calls = self._run.record["calls"][next_call:]
+            files.links = self._later_calls[0].get("links", {}) if self._later_calls else {}
             self._opened = self._watching.enter_context(ReadObserver().opened_files())
 
     def check_reads(self) -> None:

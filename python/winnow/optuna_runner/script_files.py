@@ -120,6 +120,7 @@ class ProtectedFiles(OpenFiles):
         self._redirected: weakref.WeakKeyDictionary[Any, str] = weakref.WeakKeyDictionary()
         self._unshared: list[tuple[str, int, tuple[int, ...]]] = []
         self._substitutes: dict[tuple[int, ...], str] = {}
+        self.links: dict[str, str] = {}  # The targets that links get if the script makes them.
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
         self.written: set[str] = set()  # By the objective.
         self.read_back: set[str] = set()  # Those of them that it then read.
@@ -247,8 +248,25 @@ class ProtectedFiles(OpenFiles):
         else:
             self._create(original, real, path, *args, **kwargs)
 
+    def restore_link(self, path: str, target: str) -> bool:
+        """Unless its target is gone."""
+        if not os.path.islink(path) or not os.path.isdir(
+                os.path.join(os.path.dirname(path), target)):
+            return False
+        with self.paused():
+            os.unlink(path)
+            os.symlink(target, path)
+        return True
+
     def _link(self, original: Any, src: Any, dst: Any, *args: Any, **kwargs: Any) -> None:
-        self._create(original, self._path(dst, kwargs), src, dst, *args, **kwargs)
+        self._create(original, path := self._path(dst, kwargs), src, dst, *args, **kwargs)
+        self._keep_target(path, src)
+
+    def _keep_target(self, path: str | None, new: Any) -> None:
+        """The link that was held back may lead to another run's directory by now."""
+        if path is not None and path in self.links:
+            if not self.restore_link(path, self.links[path]):
+                self.restore_link(path, os.fsdecode(new))
 
     def _open_descriptor(self, original: Any, path: Any, flags: int, *args: Any,
                          **kwargs: Any) -> Any:
@@ -280,6 +298,9 @@ class ProtectedFiles(OpenFiles):
         elif not self._is_protected(target):
             original(src, dst, **kwargs)
             self.created.add(target)
+        elif os.path.islink(source) and os.path.isdir(source):
+            self._keep_target(target, os.readlink(source))
+            os.unlink(source)
         elif os.path.isdir(source):
             shutil.rmtree(source)
         else:

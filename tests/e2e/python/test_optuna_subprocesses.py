@@ -197,7 +197,7 @@ def later_files_are_backed_up(lab):
         later = os.path.getmtime(path := lab.write(f"work/{name}", "edited")) + 5
         os.utime(path, (later, later))
     errors = tune(lab)[2]
-    assert "removed 'model';" in errors and f"left is in '{first}'" in errors, errors
+    assert "removed 'model';" in errors and f"it led to '{first}'" in errors, errors
     backups = pathlib.Path(lab.path()).rglob("backup-*/*")
     equal({one.name: one.read_text() for one in backups if one.is_file()},
           {"status": "edited", "model": "edited"})
@@ -239,6 +239,28 @@ def a_named_output_is_backed_up_anywhere(lab):
     equal(backup.read_text(), "header\nrow\nrow\n")
 
 
+def a_link_does_not_lead_into_another_run(lab):
+    for number, link in enumerate((
+            "os.system(f'ln -sfn {out} latest')", "os.unlink('latest'); os.symlink(out, 'latest')",
+            "os.symlink(out, 'new'); os.replace('new', 'latest')")):
+        write(lab, f"""
+            os.mkdir(out := str(time.time()))
+            {link}
+            def objective(trial):
+                note("latest/log", trial.number)
+                interrupt("once{number}")
+                return 0
+            optuna.create_study().optimize(objective, n_trials=2)
+        """)
+        tune(lab, status=130)
+        first = os.readlink(latest := lab.path("work", "latest"))
+        lab.write("work/other/log", "other")
+        os.unlink(latest)
+        os.symlink("other", latest)
+        tune(lab)
+        equal(lab.lines(f"work/{first}/log") + lab.lines("work/other/log"), ["0", "1", "other"])
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -248,4 +270,4 @@ else:
          a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
-         a_named_output_is_backed_up_anywhere)
+         a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run)

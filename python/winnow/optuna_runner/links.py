@@ -1,0 +1,49 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Keeps links such as `runs/latest` at the directory that the script first gave them. Its resumed
+setup, or another run in between, would lead the remaining trials elsewhere."""
+from __future__ import annotations
+
+import contextlib
+import fnmatch
+import glob
+import os
+import time
+from collections.abc import Iterable, Mapping
+
+from winnow._run_times import GAP, PROCESS_START, STARTED, split_times
+from winnow._walk import walk
+from winnow.optuna_runner.script import notify
+from winnow.optuna_runner.script_files import installed_files
+
+
+def _is_new_link(entry: os.DirEntry[str]) -> bool:
+    with contextlib.suppress(OSError):
+        return entry.is_symlink() and os.lstat(entry).st_mtime >= PROCESS_START and entry.is_dir()
+    return False
+
+
+def find(home: str) -> list[str]:
+    """The links to directories that were made since the script started."""
+    return [entry.path for entry in walk(".", home) if _is_new_link(entry)]
+
+
+def targets(links: Iterable[str]) -> dict[str, str]:
+    return {link: os.readlink(link) for link in links if os.path.islink(link)}
+
+
+def _has_only_new_time(link: str, old: str, new: str) -> bool:
+    rest = split_times(new, STARTED, int(time.time()))[0]
+    return (os.lstat(link).st_mtime >= PROCESS_START
+            and fnmatch.fnmatch(old, glob.escape(rest).replace(GAP, "*")))
+
+
+def restore(earlier: Mapping[str, str]) -> None:
+    """After a setup whose subprocesses may have changed them."""
+    for link, new in targets(earlier).items():
+        name, old = os.path.relpath(link), earlier[link]
+        if new == old:
+            continue
+        if _has_only_new_time(link, old, new) and installed_files().restore_link(link, old):
+            notify(f"'{name}' keeps its target from the interrupted run, '{old}'")
+        else:
+            notify(f"'{name}' now leads to '{new}'; for the earlier trials it led to '{old}'")
