@@ -4,44 +4,59 @@
 from __future__ import annotations
 
 import json
+import operator
 import os
 import re
 import shutil
 import tempfile
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any
 
 from winnow._data_files import file_time, modified_time
-from winnow._dependencies import ATTRIBUTES_MAX, Dependencies, instructions
+from winnow._dependencies import Dependencies, Instructions, instructions
 from winnow._inspection import guarded
+from winnow._reads import named_files
 from winnow._run_times import STARTED, is_clock_reading
+from winnow._walk import walk
 
 # The instructions before a comparison that may load its operands.
 OPERANDS_LENGTH = 8
-STORED_MAX = 10
+STORED_MAX = 20
+
+
+def _may_compare_scores(sign: str, operands: Instructions) -> bool:
+    """A constant is a limit, except in `best - loss > 0.01`."""
+    if sign == "==":
+        return any(one.argval in ("min", "max") for one in operands)
+    return sign != "!=" and (type(operands[-1].argval) not in (int, float)
+                             or not operands[-1].opname.startswith("LOAD_")
+                             or any(one.argrepr == "-" for one in operands))
 
 
 def _compared_words(used: Dependencies) -> Iterator[str]:
     for function in used.functions.values():
-        code = instructions(function.__code__)[0]
+        code, start = instructions(function.__code__)[0], 0
         for index, one in enumerate(code):
-            if one.opname == "COMPARE_OP" and one.argval in ("<", "<=", ">", ">="):
-                for operand in code[max(0, index - OPERANDS_LENGTH):index]:
-                    if operand.opname.startswith("LOAD_"):
-                        yield str(operand.argval)
+            operands = code[max(start, index - OPERANDS_LENGTH):index]
+            if one.opname.startswith(("STORE_", "POP_")):  # A statement or a condition ends.
+                start = index
+            if one.opname == "COMPARE_OP" and _may_compare_scores(one.argval, operands):
+                yield from (str(load.argval) for before, load in zip([one, *operands], operands)
+                            if load.opname.startswith("LOAD_") and before.argval != "len")
 
 
 def _number(value: Any) -> Any:
     """Also from NumPy and PyTorch; None for anything else."""
     if hasattr(type(value), "shape"):
-        value = guarded(lambda: value.item(), default=None)
+        value = guarded(operator.methodcaller("item"), value, default=None)
     return value if type(value) in (int, float) else None
 
 
 class BestSoFar:
     """The variables that the function compares by size, with their values before its trials."""
 
-    def __init__(self, used: Dependencies) -> None:
+    def __init__(self, used: Dependencies, strings: set[str]) -> None:
+        self._strings = strings
         self._used = used
         self._words: set[str] = guarded(lambda: set(_compared_words(used)), default=set())
         self._names = [name for name in used.values
@@ -55,37 +70,42 @@ class BestSoFar:
         for name in self._names:
             location = self._used.locations.get(name)
             value = location.get() if location else self._used.values[name]
-            if type(value) not in (dict, list):
-                found[name] = value
-            elif len(value) <= ATTRIBUTES_MAX:
-                items = value.copy().items() if type(value) is dict else enumerate(value)
-                found.update({f"{name}[{key}]": one for key, one in items
-                              if type(key) in (str, int) and str(key) in self._words})
+            if type(value) is dict:
+                found.update({f"{name}[{key}]": value.get(key) for key in self._words})
+            else:  # A list may have all scores, or only the best.
+                found[name] = value[0] if type(value) is list and value else value
         return {name: _number(value) for name, value in found.items()}
 
-    def tag(self, params: Collection[Any]) -> str | None:
+    def _outputs(self, since: float, others: Iterable[str]) -> list[str]:
+        """A name may be known before another thread has written the file."""
+        paths = dict.fromkeys([*named_files(self._strings), *others])
+        return [os.path.relpath(path) for path in paths if (modified_time(path) or 0) >= since]
+
+    def tag(self, params: Collection[Any], home: str) -> str | None:
         """The text to store, once a trial has put a score into one: not a counter, the time or one
-        of its own `params`."""
+        of its own `params`. It lists the files that were written until then."""
         names = [name for name, now in self._numbers().items()
                  if type(now) is float and now != self._initial.get(name)
                  and not is_clock_reading(STARTED, now) and now not in map(_number, params)]
-        initial = {name: self._initial.get(name) for name in names[:STORED_MAX]}
-        return json.dumps({"since": self._since, "initial": initial}) if initial else None
-
-    def protect(self, tag: str, files: list[str], home: str) -> str | None:
-        """If one has its first value again, backs up those of `files` that trials have written, and
-        returns a warning."""
-        stored = json.loads(tag)
-        names = [name for name, value in stored["initial"].items()
-                 if self._initial.get(name) == value
-                 and (name in self._initial or name.rpartition("[")[0] in self._names)]
         if not names:
             return None
-        outputs = [path for path in files if (modified_time(path) or 0) >= stored["since"]]
-        return (f"earlier trials changed '{names[0]}', which starts again at "
-                f"{stored['initial'][names[0]]}, so a worse trial may replace their best model"
-                f"{_back_up(outputs, home) if outputs else ''}. Save a file for each trial, or "
-                f"restore '{names[0]}' before the search")
+        tops = sorted(text for text in self._strings if text.strip("./") and os.path.isdir(text))
+        found = (entry.path for top in (*tops[:STORED_MAX], ".") for entry in walk(top, home))
+        files = list(dict.fromkeys(self._outputs(self._since, found)))
+        initial = {name: self._initial.get(name) for name in names[:STORED_MAX]}
+        return json.dumps({"since": self._since, "initial": initial, "files": files[:STORED_MAX]})
+
+    def protect(self, tag: str, is_at_risk: Callable[[str], bool], home: str) -> str | None:
+        """If one has its first value again, backs up the trials' files and returns a warning."""
+        stored = json.loads(tag)
+        names = [name for name, value in stored["initial"].items()
+                 if name in self._initial and self._initial[name] == value]
+        if not names:
+            return None
+        outputs = list(filter(is_at_risk, self._outputs(stored["since"], stored["files"])))
+        return (f"earlier trials changed '{names[0]}', which is not restored, so the function may "
+                f"take a worse trial for the best{_back_up(outputs, home) if outputs else ''}. "
+                "Restore it before the search, or use the best trial that the search returns")
 
 
 def _back_up(paths: list[str], home: str) -> str:

@@ -18,7 +18,6 @@ from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
 from winnow._inspection import guarded
 from winnow._program import ask
-from winnow._reads import named_files
 from winnow._space import SearchSpace
 from winnow._study import Study
 from winnow._trial import Objective, Trial
@@ -93,7 +92,7 @@ class FunctionCheck:
         if study._home is not None and study._info["open"]:
             self._unstored[RANGES_TAG] = self._take(ranges=True)
         self._warned = False
-        self._best = BestSoFar(self.fingerprint.used)
+        self._best = BestSoFar(self.fingerprint.used, self.fingerprint.strings)
         self._best_tag: str | None = None
 
     def _take(self, ranges: bool) -> Fingerprint:
@@ -150,9 +149,11 @@ class FunctionCheck:
         self._best_tag = next(iter(self._stored(BEST_TAG, 1)), None)
         if self._best_tag is None:
             return None
-        files = [path for path in named_files(self.fingerprint.strings)
-                 if path not in self._data.digests]
-        return self._best.protect(self._best_tag, files, self._study._home)
+        return self._best.protect(self._best_tag, self._may_be_overwritten, self._study._home)
+
+    def _may_be_overwritten(self, path: str) -> bool:
+        return path not in self._data.digests and all(
+            one.old not in path for one in self._new_times)
 
     def after(self, called: bool) -> str | None:
         if not called:
@@ -189,7 +190,8 @@ class FunctionCheck:
         if self._study._home is None:
             self._history.tags += tags.values()
             return {}
-        if self._best_tag is None and (best := self._best.tag(trial.params.values())):
+        if self._best_tag is None and (
+                best := self._best.tag(trial.params.values(), self._study._home)):
             self._best_tag = tags[BEST_TAG] = best
         if self._data.update(opened):
             digests = dict(self._data.digests)

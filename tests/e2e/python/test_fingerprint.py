@@ -217,7 +217,7 @@ class FingerprintTest(unittest.TestCase):
                 scope = scope or {**cell(setup), "out": self.directory, "calls": 0, "total": 0.0}
                 exec("def f(t):\n global b, calls, total\n loss = t.number + 0.5\n"
                      f" if calls < 9 and loss < {best}:\n  {best} = loss\n"
-                     "  (out / 'best.txt').write_text(str(loss))\n"
+                     "  (out / 'BEST.TXT'.lower()).write_text(str(loss))\n"
                      " calls += 1; total += loss\n return loss", scope)
                 winnow.minimize(scope["f"], UNIT, trials=trials, home=home)
                 return scope
@@ -229,8 +229,16 @@ class FingerprintTest(unittest.TestCase):
                 search(3)
             self.assertEqual([one.read_text() for one in home.rglob("best.txt")], ["0.5"])
 
-    def test_compared_parameter_is_not_a_best_score(self):
-        source = "c = {'x': 0}\ndef f(t):\n c['x'] = t['x']\n return float(c['x'] > 0.5)"
+    def test_list_of_scores_is_not_restored(self):
+        source = "h = []\ndef f(t):\n h.append(loss := t['x'] + 1)\n return int(loss == min(h))"
+        winnow.minimize(cell(source)["f"], UNIT, trials=1, home=self.directory / "lab")
+        with self.assertWarnsRegex(UserWarning, "trials changed 'h'"):
+            winnow.minimize(cell(source)["f"], UNIT, trials=2, home=self.directory / "lab")
+
+    def test_parameters_and_limits_are_not_best_scores(self):
+        source = ("c, h, n = {'x': 0, 'sum': 0}, [], 1\ndef f(t):\n c['x'] = t['x']\n"
+                  " c['sum'] += 2.5\n h.append(2.5)\n a = c['x'] > n\n"
+                  " b = len(h) > n\n return a + b + (c['sum'] > 60)")
         for trials in 1, 2:
             with warnings.catch_warnings(record=True) as caught:
                 warnings.simplefilter("always", UserWarning)
