@@ -158,6 +158,8 @@ class CallRecord:
         if unhandled and (self._callbacks or progress["variables"]):
             raise CannotResume(f"the script was killed at the end of trial {sweeps[-1].name}/"
                                f"{unhandled[0]['index']}, or in its callbacks")
+        if not earlier["done"]:
+            self._driver.resumed_files.check_generated(earlier.get("data", {}))
         self._snapshot.restore(path, progress["variables"])
 
     def _match(self) -> dict[str, Any] | None:

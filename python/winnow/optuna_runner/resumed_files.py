@@ -15,7 +15,7 @@ from typing import Any
 from winnow._data_files import changed_data, modified_time
 from winnow._reads import ReadObserver
 from winnow.optuna_runner.backups import Backups
-from winnow.optuna_runner.script import CannotResume
+from winnow.optuna_runner.script import CannotResume, quoted
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import Run, read_pickle
 
@@ -109,6 +109,18 @@ class ResumedFiles:
                     for call in self._later_calls):
                 raise CannotResume(f"the script reads '{path}' after a finished optimize, but "
                                    "later trials have changed that file")
+
+    def check_generated(self, digests: dict[str, str]) -> None:
+        """The script sees its own copies of these data files, but trials get the real ones."""
+        if not self.is_active:
+            return
+        files = installed_files()
+        with files.paused():
+            changed = changed_data({path: digest for path, digest in digests.items()
+                                    if os.path.realpath(path) in files.copies})
+        if changed:
+            raise CannotResume(f"an edit or another run has changed {quoted(changed)}, which the "
+                               "script generates; move that away to resume")
 
     def _unchanged_inputs(self) -> set[str]:
         """These can differ only in their time, which the rest of the run must share."""

@@ -261,6 +261,27 @@ def a_link_does_not_lead_into_another_run(lab):
         equal(lab.lines(f"work/{first}/log") + lab.lines("work/other/log"), ["0", "1", "other"])
 
 
+def the_config_of_another_run_stops_it(lab):
+    write(lab, """
+        os.mkdir(out := str(time.time()))
+        with open("config", "w") as file: file.write(out)
+        time.sleep(0.1)
+        def objective(trial):
+            note(open("config").read() + "/log", trial.number)
+            interrupt("once")
+            return 0
+        optuna.create_study().optimize(objective, n_trials=2)
+        print(open(out + "/log").read(), end="")
+    """)
+    tune(lab, status=130)
+    lab.write("work/other/log", "other")
+    config = lab.write("work/config", "other")
+    assert "has changed 'config'" in tune(lab, status=2)[2]
+    equal(lab.lines("work/config") + lab.lines("work/other/log"), ["other", "other"])
+    os.unlink(config)
+    equal(tune(lab)[1], "0\n1\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -270,4 +291,5 @@ else:
          a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
-         a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run)
+         a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
+         the_config_of_another_run_stops_it)
