@@ -17,6 +17,7 @@ import stat
 import time
 import zlib
 from collections.abc import Iterable, Mapping
+from typing import Any
 
 from winnow._run_times import GAP, PROCESS_START, STARTED, NewTime, split_times
 
@@ -65,10 +66,10 @@ def _split_content(content: bytes, modified: float) -> tuple[str, list[str]]:
     return split_times(content.decode("latin-1"), STARTED, int(time.time()))
 
 
-def _file_digest(path: str) -> str:
+def _file_digest(path: str, opener: Any = None) -> str:
     """A small file that contains the time of this run gets a second one without that, as in
     `DIGEST|SECOND@TIME@TIME`. The first still matches if a later run leaves the file alone."""
-    with open(path, "rb") as file:
+    with (opener or open)(path, "rb") as file:
         status, checksum, block = os.fstat(file.fileno()), 0, b""
         for offset in range(0, size := status.st_size, max(BLOCK_BYTES, size // BLOCKS_MAX)):
             block = os.pread(file.fileno(), BLOCK_BYTES, offset)
@@ -147,7 +148,11 @@ def new_times(digests: Mapping[str, str]) -> list[NewTime]:
 
 def timestamped(paths: Iterable[str]) -> dict[str, str]:
     """The digests of those that contain the time of this run."""
-    return {path: digest for path in paths if _times(digest := _digest(path) or "")}
+    digests = {}
+    for path in filter(modified_time, paths):
+        with contextlib.suppress(OSError):  # With `open`, it would count as a read of the script.
+            digests[path] = _file_digest(path, io.FileIO)
+    return {path: digest for path, digest in digests.items() if _times(digest)}
 
 
 def earlier_contents(digests: Mapping[str, str]) -> dict[str, bytes]:
