@@ -13,7 +13,7 @@ at `optimize`. Optuna is imported only when the script imports it.
 | script_files | Sharing the files that the script writes between the driver and its trials |
 | state, codec | What the driver stores, and what it exchanges with trials |
 | driver, optimize, sweep_file, study_writer | The driver |
-| resume, resumed_*, snapshot, timestamps, links | Resuming exactly, or not at all |
+| resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
 | local, server, workers, supervisor | Delegated trials |
 | objective, storages, agent | Any trial |
 | separate, history, replay | Trials outside the driver |

@@ -32,7 +32,7 @@ EXIT_S = 3
 _SQLITE_COMPANIONS = "-wal", "-shm", "-journal"
 
 
-def _starts_with(path: str, other: str) -> bool:
+def starts_with(path: str, other: str) -> bool:
     with io.FileIO(path) as file, io.FileIO(other) as start:
         while block := start.read(BLOCK_BYTES):
             if file.read(len(block)) != block:
@@ -144,8 +144,13 @@ class Backups:
                 return is_rewritten and not has_grown
             if (has_lost := _has_lost_rows(path, backup := self._backup_of(path))) is not None:
                 return has_lost
-            return is_rewritten and not _starts_with(path, backup)
+            return is_rewritten and not starts_with(path, backup)
         return True
+
+    def discard(self, path: str) -> None:
+        if self._files.pop(path, None):
+            with contextlib.suppress(OSError):
+                os.unlink(self._backup_of(path))
 
     def _report(self, paths: Iterable[str], remedy: str) -> None:
         if names := sorted(os.path.relpath(path, self._top) for path in paths):

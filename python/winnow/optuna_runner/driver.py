@@ -216,6 +216,7 @@ class Driver:
                               "in parallel")
         self.after_interrupt.close()
         self.resumed_files.check_reads()
+        self.resumed_files.generated.end_setup()
         call = self.active = OptimizeCall(self, study, arguments)
         self.loaded.is_in_call = True
         try:
@@ -352,6 +353,7 @@ class Driver:
         finally:
             if os.getpid() == self._pid:
                 self.resumed_files.check_backups()
+                self.resumed_files.note_writes()
         return self._end_run(status) if os.getpid() == self._pid else status
 
 

@@ -26,6 +26,10 @@ if TYPE_CHECKING:
 _ABORTED = ".aborted"
 
 
+def _earlier_contents(call: dict[str, Any]) -> dict[str, bytes]:
+    return earlier_contents({**call.get("configs", {}), **call.get("data", {})})
+
+
 class CallRecord:
     """`stored` is the call's entry in the run's record, and `progress` what its snapshot had."""
 
@@ -90,12 +94,12 @@ class CallRecord:
     def _snapshot_path(self, call: dict[str, Any]) -> str:
         return os.path.join(self._run.directory, "".join(call["sweeps"][:1]), "snapshot")
 
-    def _keep_earlier_names(self, call: dict[str, Any], contents: dict[str, bytes]) -> None:
+    def _keep_earlier_names(self, call: dict[str, Any]) -> None:
         earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
         texts = [read_text(path) or ""
                  for path in (*call.get("data", {}), *call.get("configs", {}))]
-        texts += map(os.fsdecode, contents.values())
+        texts += map(os.fsdecode, _earlier_contents(call).values())
         used = sorted(name for name in renewed
                       if not name[0].isdigit() or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
@@ -112,12 +116,17 @@ class CallRecord:
                                f"interrupted run, '{earlier[used[0]]}'")
         self._inspect()
 
-    def _keep_earlier_contents(self, contents: dict[str, bytes]) -> None:
+    def _keep_earlier_contents(self, call: dict[str, Any]) -> None:
         """Undoes writes of the setup that could not be held back. With the new time in a config,
         the remaining trials would save their models in another directory."""
-        for path, content in contents.items():
+        files = self._driver.resumed_files
+        files.write_generated()
+        if self._new_names:
+            call["configs"] = {**files.generated.timestamped(), **call.get("configs", {})}
+        for path, content in _earlier_contents(call).items():
             with io.FileIO(path, "w") as file:
                 file.write(content)
+            files.generated.note_rewrite(path)
             self._driver.loaded.reload_text(path)
             self._driver.warn_once("stamps", f"'{path}' keeps the time from the interrupted run")
 
@@ -168,9 +177,8 @@ class CallRecord:
         if index is None:
             return None
         earlier: dict[str, Any] = calls[index]
-        contents = earlier_contents({**earlier.get("configs", {}), **earlier.get("data", {})})
         if driver.is_exact:
-            self._keep_earlier_names(earlier, contents)
+            self._keep_earlier_names(earlier)
         path = self._snapshot_path(earlier)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
@@ -187,7 +195,7 @@ class CallRecord:
             raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:
             self._restore(earlier, path, progress)
-            self._keep_earlier_contents(contents)
+            self._keep_earlier_contents(earlier)
             links.restore(earlier.get("links", {}))
         else:
             if names := quoted(list(progress["variables"])):
@@ -220,6 +228,7 @@ class CallRecord:
 
     def save(self, progress: dict[str, Any], is_last: bool) -> None:
         self._driver.open_files.flush()
+        self._driver.resumed_files.note_writes()
         lost = self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
         if lost != self.stored.get("unpicklable", []):
             self.stored["unpicklable"] = lost

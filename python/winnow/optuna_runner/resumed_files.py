@@ -15,6 +15,7 @@ from typing import Any
 from winnow._data_files import changed_data, modified_time
 from winnow._reads import ReadObserver
 from winnow.optuna_runner.backups import Backups
+from winnow.optuna_runner.generated_files import GeneratedFiles
 from winnow.optuna_runner.script import CannotResume, quoted
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import Run, read_pickle
@@ -30,6 +31,7 @@ class ResumedFiles:
         self._journals: set[str] = set()
         self._databases: set[str] = set()
         self._backups: Backups | None = None
+        self.generated = GeneratedFiles(run, script)
         self.is_active = False
 
     @property
@@ -121,6 +123,15 @@ class ResumedFiles:
         if changed:
             raise CannotResume(f"an edit or another run has changed {quoted(changed)}, which the "
                                "script generates; move that away to resume")
+
+    def write_generated(self) -> None:
+        if self._backups is not None:
+            for path in self.generated.write_replaced():
+                self._backups.discard(path)
+
+    def note_writes(self) -> None:
+        if not self.is_active:
+            self.generated.forget_changed()
 
     def _unchanged_inputs(self) -> set[str]:
         """These can differ only in their time, which the rest of the run must share."""

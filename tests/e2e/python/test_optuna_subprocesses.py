@@ -282,6 +282,30 @@ def the_config_of_another_run_stops_it(lab):
     equal(tune(lab)[1], "0\n1\n")
 
 
+def the_final_step_gets_its_own_config(lab):
+    write(lab, """
+        os.mkdir(out := str(time.time()))
+        for name in "config", "best":
+            with open(name, "w") as file: file.write(out)
+        def objective(trial):
+            note(out + "/log", trial.number)
+            if trial.number == 0:
+                with open("best", "w") as file: file.write("first")
+            if trial.number < 2: interrupt(f"once{trial.number}")
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3)
+        os.system("cat $(cat config)/log best")
+    """)
+    tune(lab, status=130)
+    for status in 130, 0:
+        lab.write("work/config", "other")
+        _, output, errors = tune(lab, status=status)
+        assert "written 'config' again" in errors and "changed" not in errors, errors
+    equal(output, "0\n1\n2\nfirst")
+    backups = pathlib.Path(lab.path()).rglob("backup-*/config")
+    equal([one.read_text() for one in backups], ["other"] * 2)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -292,4 +316,4 @@ else:
          files_that_the_setup_writes_may_have_another_time,
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
-         the_config_of_another_run_stops_it)
+         the_config_of_another_run_stops_it, the_final_step_gets_its_own_config)
