@@ -8,6 +8,7 @@ files whenever other ones have been read.
 """
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import json
 import weakref
@@ -17,7 +18,7 @@ from winnow._data_files import DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
 from winnow._inspection import guarded
-from winnow._program import ask
+from winnow._program import WinnowError, ask
 from winnow._space import SearchSpace
 from winnow._study import Study
 from winnow._trial import Objective, Trial
@@ -149,7 +150,15 @@ class FunctionCheck:
         self._best_tag = next(iter(self._stored(BEST_TAG, 1)), None)
         if self._best_tag is None:
             return None
-        return self._best.protect(self._best_tag, self._may_be_overwritten, self._study._home)
+        return self._best.protect(self._best_tag, self._best_period(), self._may_be_overwritten,
+                                  self._study._home)
+
+    def _best_period(self) -> tuple[float, float]:
+        study = self._study
+        with contextlib.suppress(WinnowError, KeyError):  # There may be no best trial.
+            run = ask("show", f"{study._info['id']}/{study._best()['trial']}", *study._where)
+            return run["start_time"] / 1000, run["end_time"] / 1000
+        return 0, 0
 
     def _may_be_overwritten(self, path: str) -> bool:
         return path not in self._data.digests and all(

@@ -235,6 +235,19 @@ class FingerprintTest(unittest.TestCase):
         with self.assertWarnsRegex(UserWarning, "trials changed 'h'"):
             winnow.minimize(cell(source)["f"], UNIT, trials=2, home=self.directory / "lab")
 
+    def test_file_of_the_best_trial_is_backed_up(self):
+        source = ("b = None\ndef f(t):\n global b\n loss = 0.5 - t.number\n"
+                  " if b is None or loss < b[0]:\n  b = loss, t\n"
+                  "  (out / f'{t.number}.pt').touch()\n return loss")
+
+        def search(trials):
+            (scope := cell(source))["out"] = self.directory
+            winnow.minimize(scope["f"], UNIT, trials=trials, home=self.directory / "lab")
+
+        search(2)
+        with self.assertWarnsRegex(UserWarning, "backup of .*/1.pt"):
+            search(3)
+
     def test_parameters_and_limits_are_not_best_scores(self):
         source = ("c, h, n = {'x': 0, 'sum': 0}, [], 1\ndef f(t):\n c['x'] = t['x']\n"
                   " c['sum'] += 2.5\n h.append(2.5)\n a = c['x'] > n\n"
