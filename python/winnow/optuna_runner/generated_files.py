@@ -3,12 +3,14 @@
 training. If another run replaces one, a resume must write it again instead of holding that back."""
 from __future__ import annotations
 
+import contextlib
 import os
 import shutil
 import tempfile
 from typing import Any
 
 from winnow._data_files import FILES_MAX, modified_time, timestamped
+from winnow._wrapping import wrap_function
 from winnow.optuna_runner.backups import starts_with
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
@@ -21,6 +23,8 @@ class GeneratedFiles:
         self._script = script
         self._written: set[str] = set()
         script.observers["generated"] = self._on_open
+        for name in "rename", "replace":
+            wrap_function(os, name, self._rename)
 
     @property
     def _times(self) -> dict[str, float | None]:
@@ -31,6 +35,12 @@ class GeneratedFiles:
     def _on_open(self, file: Any, _is_new: bool) -> None:
         if "w" in file.mode and len(self._written) < FILES_MAX:
             self._written.add(os.path.realpath(os.fsdecode(file.name)))
+
+    def _rename(self, original: Any, src: Any, dst: Any, **options: Any) -> None:
+        original(src, dst, **options)
+        if "generated" in self._script.observers and len(self._written) < FILES_MAX:
+            with contextlib.suppress(OSError):  # The working directory may be gone.
+                self._written.add(os.path.realpath(os.fsdecode(dst)))
 
     def end_setup(self) -> None:
         """At each call of optimize. Files that are still open are logs."""

@@ -286,7 +286,8 @@ def the_final_step_gets_its_own_config(lab):
     write(lab, """
         os.mkdir(out := str(time.time()))
         for name in "config", "best":
-            with open(name, "w") as file: file.write(out)
+            with open("new", "w") as file: file.write(out)
+            os.replace("new", name)
         def objective(trial):
             note(out + "/log", trial.number)
             if trial.number == 0:
