@@ -1,137 +1,154 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Protects the model of a function that does `if loss < best: save(model)`. In a new process,
-`best` starts again, so the next trial would replace the best model with its own."""
+"""Notices when a function that does `if loss < best: save(model)` loses its best model. In a new
+process, `best` starts again, so the next trial replaces that model with its own."""
 from __future__ import annotations
 
-import itertools
-import json
+import contextlib
+import filecmp
+import glob
 import math
 import operator
 import os
-import re
 import shutil
-import tempfile
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
-from winnow._data_files import file_time, modified_time
-from winnow._dependencies import Dependencies, Instructions, instructions
-from winnow._digest import text_hash
+from winnow._data_files import FILES_MAX, modified_time, starts_with
+from winnow._dependencies import Dependencies
+from winnow._fingerprint import PARTS_MAX
 from winnow._inspection import guarded
-from winnow._reads import named_files
-from winnow._run_times import STARTED, is_clock_reading
-from winnow._walk import walk
+from winnow._study import Study
+from winnow._trial_files import TrialFiles, best_of, copy_file, summary
 
-# The instructions before a comparison that may load its operands.
-OPERANDS_LENGTH = 16
-STORED_MAX = 20
-DEPTH_MAX = 2
-SHOWN_MAX = 3
-FILE_CLOCK_LAG_S = 0.02
+# Stands for `..` in the path of a backup.
+PARENT = "%parent"
+ADVICE = ("Variables are not restored, so a best score starts again: restore it before the search, "
+          "or save a model for each trial")
 
-
-def _may_compare_scores(sign: str, operands: Instructions) -> bool:
-    """A constant is a limit, except in `best - loss > 0.01`."""
-    if sign == "==":
-        return any(one.argval in ("min", "max", "argmin", "argmax") for one in operands)
-    return sign != "!=" and (type(operands[-1].argval) not in (int, float)
-                             or not operands[-1].opname.startswith("LOAD_")
-                             or any(one.argrepr == "-" for one in operands))
+# By name: a number, or the identity of another object.
+State = dict[str, Any]
 
 
-def _compared_words(used: Dependencies) -> Iterator[str]:
-    for function in used.functions.values():
-        code, start = instructions(function.__code__)[0], 0
-        for index, one in enumerate(code):
-            operands = code[max(start, index - OPERANDS_LENGTH):index]
-            if one.opname.startswith(("STORE_", "POP_")):  # A statement or a condition ends.
-                start = index
-            if one.opname == "COMPARE_OP" and _may_compare_scores(one.argval, operands):
-                yield from (str(load.argval) for before, load in zip([one, *operands], operands)
-                            if load.opname.startswith("LOAD_") and before.argval != "len")
-
-
-def _floats(value: Any, words: set[str], depth: int = 0) -> list[float]:
-    """The first ones in a value. Of a dict with keys among `words`, only those count."""
+def _identity(value: Any) -> Any:
     if hasattr(type(value), "shape"):  # NumPy or PyTorch
-        value = guarded(operator.methodcaller("item"), value, default=None)
-    if issubclass(type(value), dict):
-        value = [value[key] for key in sorted(words) if key in value] or list(
-            itertools.islice(value.values(), STORED_MAX))
-    if issubclass(type(value), (list, tuple)) and depth < DEPTH_MAX:
-        return [one for item in value[:STORED_MAX] for one in _floats(item, words, depth + 1)]
-    return [value] if type(value) is float and not math.isnan(value) else []
+        value = guarded(operator.methodcaller("item"), value, default=value)
+    return value if type(value) in (int, float, bool, type(None)) else hex(id(value))
+
+
+def _parts(value: Any) -> Iterable[tuple[Any, Any]]:
+    if type(value) is dict and len(value) <= PARTS_MAX:
+        return [(key, one) for key, one in list(value.items()) if type(key) is str]
+    return enumerate(value[:PARTS_MAX]) if type(value) is tuple else ()
+
+
+def current_state(used: Dependencies) -> State:
+    values = {**used.values, **{name: one.get() for name, one in used.locations.items()}}
+    state: State = {}
+    for name, value in values.items():
+        parts = {f"{name}[{key}]": one for key, one in _parts(value)} or {name: value}
+        state.update((part, _identity(one)) for part, one in parts.items())
+    return state
+
+
+def _is_intact(path: str, backup: str) -> bool:
+    """A log may have grown."""
+    with contextlib.suppress(OSError):
+        return filecmp.cmp(path, backup) or starts_with(path, backup)
+    return False
 
 
 class BestSoFar:
-    """The variables that the function compares by size, with their values before its trials."""
+    """For one call of optimize, on a study with a home. Backups outlast a killed process."""
 
-    def __init__(self, used: Dependencies, strings: set[str]) -> None:
-        self._strings = strings
+    def __init__(self, study: Study, used: Dependencies) -> None:
+        self._study = study
         self._used = used
-        self._words: set[str] = guarded(lambda: set(_compared_words(used)), default=set())
-        self._names = [name for name in used.values if not self._words.isdisjoint(
-            re.findall(r"[^\W\d]\w*", name)[-1:])]
-        self._since = file_time()
-        self._initial = {name: self._scores(name) for name in self._names}
+        self._best = best_of(study)
+        self._initial = current_state(used)
+        home = str(study._home)  # It may be the address of a coordinator.
+        self._prefix = os.path.join(home if os.path.isdir(home) else os.getcwd(),
+                                    f"model-backup-{study._info['id'][:8]}-")
+        self._directory = f"{self._prefix}{self._best.get('trial')}"
+        self._backups = dict(self._stored_backups())  # By the paths that they stand for.
+        self._unsaved: dict[str, float | None] = {}  # Modification times.
+        self._always_written: dict[str, float | None] = {}  # Likewise.
+        self._values: list[float] = []  # Of this call's trials.
 
-    def _scores(self, name: str) -> list[float]:
-        location = self._used.locations.get(name)
-        value = location.get() if location else self._used.values[name]
-        return guarded(_floats, value, self._words, default=[])
+    def _stored_backups(self) -> Iterator[tuple[str, str]]:
+        for backup in glob.glob(f"{glob.escape(self._directory)}/**", recursive=True):
+            if os.path.isfile(backup):
+                name = os.path.relpath(backup, self._directory)
+                yield os.path.abspath(name.replace(PARENT, "..")), backup
 
-    def _has_score(self, name: str, params: Collection[Any]) -> bool:
-        """Not a counter, the time or a parameter. An integer may replace infinity."""
-        initial, now = self._initial[name], self._scores(name)
-        new = set(now).difference(initial)
-        return bool(initial and not now) or any(
-            not is_clock_reading(STARTED, one) and all(one not in _floats(param, set())
-                                                       for param in params) for one in new)
+    def back_up(self, files: TrialFiles, first_outputs: Iterable[str]) -> None:
+        """Before the first trial. The function may choose by another score than the study does,
+        so the files that it writes only sometimes count too."""
+        paths = files.of_trial(self._best.get("trial"))[:FILES_MAX]
+        latest = map(files.path_in_this_run, set(paths).difference(files.skipped_by_a_trial(paths)))
+        self._always_written = {path: modified_time(path) for path in latest}
+        for path in *paths, *files.skipped_by_a_trial(map(os.path.realpath, first_outputs)):
+            backup = os.path.join(self._directory, os.path.relpath(path).replace("..", PARENT))
+            if (renamed := files.path_in_this_run(path)) != path:
+                if not os.path.exists(renamed):  # Otherwise the script's setup writes it.
+                    self._backups.setdefault(renamed, path)
+            elif path in self._backups or copy_file(path, backup):
+                self._backups[path] = backup
+            else:
+                self._unsaved[path] = modified_time(path)
 
-    def _written(self, start: float, end: float, home: str) -> list[str]:
-        tops = sorted(text for text in self._strings if text.strip("./") and os.path.isdir(text))
-        paths = {entry.path for top in (*tops[:STORED_MAX], ".") for entry in walk(top, home)}
-        found = [os.path.relpath(one) for one in paths if start <= (modified_time(one) or 0) <= end]
-        return sorted(found)[:STORED_MAX]
+    def note_result(self, value: float) -> None:
+        self._values.append(value)
+        self._always_written = {path: now for path, before in self._always_written.items()
+                                if (now := modified_time(path)) != before}
 
-    def tag(self, params: Collection[Any], home: str) -> str | None:
-        """The text to store, once a trial has put a score into one. It lists the files that were
-        written until then."""
-        names = [name for name in self._names if self._has_score(name, params)][:STORED_MAX]
-        if not names:
+    def _distance(self, value: float) -> float:
+        return abs(value - float(self._best["value"]))
+
+    def _lost_files(self) -> list[str]:
+        """One that worse trials write too, such as a checkpoint, never held the best model."""
+        lost = [path for path, backup in self._backups.items() if not _is_intact(path, backup)
+                and (os.path.exists(path) or backup.startswith(self._prefix))]
+        lost += [path for path, before in self._unsaved.items() if modified_time(path) != before]
+        all_improved = self._values == sorted(self._values, key=self._distance, reverse=True)
+        return sorted(path for path in lost if all_improved or path not in self._always_written)
+
+    def _remove_backups(self, needed: list[str]) -> None:
+        for path, backup in self._backups.items():
+            if path not in needed and backup.startswith(self._prefix):
+                with contextlib.suppress(OSError):
+                    os.unlink(backup)
+        for directory in glob.glob(f"{glob.escape(self._prefix)}*"):
+            if directory != self._directory or not needed:
+                shutil.rmtree(directory, ignore_errors=True)
+
+    def _is_unbeaten(self) -> bool:
+        return bool(self._best) and best_of(self._study).get("trial") in (None, self._best["trial"])
+
+    def check_files(self) -> str | None:
+        """After the trials, also if they were interrupted. Returns a warning."""
+        lost = self._lost_files() if self._is_unbeaten() else []
+        self._remove_backups(lost)
+        if not lost:
             return None
-        return json.dumps({"since": self._since,
-                           "initial": {name: text_hash(str(self._initial[name])) for name in names},
-                           "files": self._written(self._since, math.inf, home)})
+        backup = self._backups.get(lost[0])
+        remedy = (f"the earlier version is '{os.path.relpath(backup)}'" if backup
+                  else "there was no room for a backup")
+        return (f"trial {self._best['trial']} is still the best, but a later one has replaced "
+                f"{summary(lost)}; {remedy}. {ADVICE}")
 
-    def protect(self, tag: str, best: tuple[float, float], is_at_risk: Callable[[str], bool],
-                home: str) -> str | None:
-        """If one has its first value again, backs up the trials' files and returns a warning.
-        `best` has the start and the end of the best trial."""
-        stored = json.loads(tag)
-        names = [name for name, digest in stored["initial"].items()
-                 if text_hash(str(self._initial.get(name))) == digest]
-        if not names:
+    def check_variables(self) -> str | None:
+        """Warns if one has the best score of this call, and another a model or its parameters.
+        Integers are counters."""
+        if not self._values or not self._is_unbeaten():
             return None
-        paths = {*named_files(self._strings), *stored["files"],
-                 *self._written(best[0] - FILE_CLOCK_LAG_S, best[1] + FILE_CLOCK_LAG_S, home)}
-        outputs = sorted(path for path in paths
-                         if (modified_time(path) or 0) >= stored["since"] and is_at_risk(path))
-        return (f"earlier trials changed '{names[0]}', which is not restored, so the function may "
-                f"take a worse trial for the best{_back_up(outputs, home) if outputs else ''}. "
-                "Restore it before the search, or use the best trial that the search returns")
-
-
-def _back_up(paths: list[str], home: str) -> str:
-    """Returns a remark for the warning. The home may be the address of a coordinator."""
-    shown = ", ".join(f"'{path}'" for path in paths[:SHOWN_MAX])
-    shown += " and others" if len(paths) > SHOWN_MAX else ""
-    try:
-        top = tempfile.mkdtemp(prefix="model-backup-", dir=home if os.path.isdir(home) else ".")
-        for path in paths:
-            copy = os.path.join(top, path.replace("../", ""))
-            os.makedirs(os.path.dirname(copy), exist_ok=True)
-            shutil.copyfile(path, copy)
-    except OSError as error:
-        return f" (the backup of {shown} failed: {error.strerror})"
-    return f" ('{top}' has a backup of {shown})"
+        score = min(self._values, key=self._distance)
+        changed = {name: now for name, now in current_state(self._used).items()
+                   if type(now) in (float, str) and now != self._initial.get(name)}
+        scores = [name for name, now in changed.items() if type(now) is float and (
+            self._initial.get(name) in (math.inf, -math.inf)
+            or any(math.isclose(now, one, rel_tol=1e-6) for one in (score, -score, 1 - score)))]
+        others = [name for name in changed if name not in scores]
+        if not scores or not others:
+            return None
+        return (f"trial {self._best['trial']} is still the best, but '{scores[0]}' and "
+                f"'{others[0]}' come from a later one. {ADVICE}")

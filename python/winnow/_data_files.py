@@ -51,6 +51,14 @@ def modified_time(path: str) -> float | None:
     return status.st_mtime if stat.S_ISREG(status.st_mode) else None
 
 
+def starts_with(path: str, other: str) -> bool:
+    with io.FileIO(path) as file, io.FileIO(other) as start:
+        while block := start.read(BLOCK_BYTES):
+            if file.read(len(block)) != block:
+                return False
+    return True
+
+
 def _is_group(path: str) -> bool:
     return "*" in path and not os.path.exists(path)
 

@@ -180,6 +180,10 @@ class Fingerprint:
                 return text
             max(values, code, key=len).popitem()
 
+    def has_state(self, tag: str) -> bool:
+        """Whether the trials of the stored function may have changed a variable."""
+        return not self.used.values.keys() <= json.loads(tag)["values"].keys()
+
     def _earlier_times(self, stored: dict[str, Any]) -> dict[str, list[str]]:
         """Of the values that are the same apart from those."""
         return {name: times for name, (digest, *times) in stored.get("timeless", {}).items()

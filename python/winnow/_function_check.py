@@ -8,25 +8,28 @@ files whenever other ones have been read.
 """
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import json
+import os
 import weakref
+from collections.abc import Mapping
 
-from winnow._best_so_far import BestSoFar
-from winnow._data_files import DataFiles, changed_data, file_time, new_times
+from winnow._best_so_far import BestSoFar, State, current_state
+from winnow._data_files import FILES_MAX, DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
 from winnow._inspection import guarded
-from winnow._program import WinnowError, ask
+from winnow._program import ask
+from winnow._run_times import NewTime
 from winnow._space import SearchSpace
 from winnow._study import Study
 from winnow._trial import Objective, Trial
+from winnow._trial_files import TrialFiles
 
 FUNCTION_TAG = "python.function"
 RANGES_TAG = "python.function_with_ranges"
 DATA_TAG = "python.data_files"
-BEST_TAG = "python.best_so_far"
+OUTPUTS_TAG = "python.first_outputs"
 CHANGES_SHOWN_MAX = 5
 VERSIONS_MAX = 100
 
@@ -36,6 +39,8 @@ class _History:
     """What earlier calls in this process have found out about a study."""
     tags: list[str] = dataclasses.field(default_factory=list)  # of a study without a home
     state: set[str] = dataclasses.field(default_factory=set)  # the values that trials change
+    variables: State | None = None  # after the last call
+    times: set[NewTime] = dataclasses.field(default_factory=set)  # those that have their files
 
 
 _in_memory: weakref.WeakKeyDictionary[Study, _History] = weakref.WeakKeyDictionary()
@@ -53,9 +58,17 @@ def _stored_tags(study_id: str, where: list[str], tag: str, limit: int) -> list[
     return [str(run["tags"][tag]) for run in runs]
 
 
-def _stored_data(study_id: str, where: list[str]) -> dict[str, str]:
-    tags = _stored_tags(study_id, where, DATA_TAG, 1)
-    return guarded(lambda: dict(json.loads(tags[0])), default={})
+def _stored_data(study_id: str, where: list[str]) -> list[dict[str, str]]:
+    """At least one set of digests, the newest first."""
+    tags = _stored_tags(study_id, where, DATA_TAG, VERSIONS_MAX)
+    return guarded(lambda: [dict(json.loads(tag)) for tag in tags], default=[]) or [{}]
+
+
+def _as_tag(entries: Mapping[str, object]) -> str:
+    kept = dict(entries)
+    while len(text := json.dumps(kept)) > TAG_CHARS_MAX:
+        kept.popitem()
+    return text
 
 
 def has_results_of(fingerprint: Fingerprint, study_id: str, where: list[str]) -> bool:
@@ -63,7 +76,7 @@ def has_results_of(fingerprint: Fingerprint, study_id: str, where: list[str]) ->
     state = _in_homes.get(study_id, _History()).state
     tags = _stored_tags(study_id, where, FUNCTION_TAG, VERSIONS_MAX)
     return any(fingerprint.compare(tag, state) == (None, []) for tag in tags) and not changed_data(
-        _stored_data(study_id, where), fingerprint.new_times(tags))
+        _stored_data(study_id, where)[0], fingerprint.new_times(tags))
 
 
 class FunctionCheck:
@@ -79,12 +92,9 @@ class FunctionCheck:
             self._where = f"the study '{study._info['name']}' in '{study._home}'"
             self._history = _in_homes.setdefault(study._info["id"], _History())
         self.fingerprint = self._take(ranges=False)
-        stored = {} if study._home is None else _stored_data(study._info["id"], study._where)
-        renewed = self.fingerprint.new_times(self._stored(FUNCTION_TAG, VERSIONS_MAX))
-        self._new_times = renewed + new_times(stored)
-        self._changed_data = changed_data(stored, renewed)
-        self._data = DataFiles(file_time(), {
-            path: digest for path, digest in stored.items() if path not in self._changed_data})
+        functions = self._stored(FUNCTION_TAG, VERSIONS_MAX)
+        renewed = self.fingerprint.new_times(functions)
+        self._compare_data(renewed)
         self._versions = self._compare_versions()
         # The fingerprints that the next result gets, by tag.
         self._unstored: dict[str, Fingerprint] = {}
@@ -93,8 +103,25 @@ class FunctionCheck:
         if study._home is not None and study._info["open"]:
             self._unstored[RANGES_TAG] = self._take(ranges=True)
         self._warned = False
-        self._best = BestSoFar(self.fingerprint.used, self.fingerprint.strings)
-        self._best_tag: str | None = None
+        self._files = TrialFiles(study, self.fingerprint.strings, self._new_times)
+        self._has_restarted = study._home is not None and (
+            current_state(self.fingerprint.used) != self._history.variables)
+        self._best: BestSoFar | None = None
+        # A best score may be in a variable, or in a file of the run's directory.
+        if self._has_restarted and (
+                self._new_times or any(map(self.fingerprint.has_state, functions))):
+            self._best = BestSoFar(study, self.fingerprint.used)
+
+    def _compare_data(self, renewed: list[NewTime]) -> None:
+        study = self._study
+        stored = [{}] if study._home is None else _stored_data(study._info["id"], study._where)
+        in_files = [one for digests in stored for one in new_times(digests)]
+        self._new_times = [one for one in renewed + in_files if one not in self._history.times]
+        self._changed_data = changed_data(stored[0], renewed)
+        outdated = {*self._changed_data, *(one.source for one in new_times(stored[0]))}
+        self._since = file_time()
+        self._data = DataFiles(self._since, {
+            path: digest for path, digest in stored[0].items() if path not in outdated})
 
     def _take(self, ranges: bool) -> Fingerprint:
         return take_fingerprint(self._function, self._study._space, ranges)
@@ -134,35 +161,37 @@ class FunctionCheck:
                 "comparable, pass check_function=False")
 
     def time_notice(self) -> str | None:
-        """The script may look for the earlier trials' files under the new time."""
         if self._warned or self._study._home is None or not self._new_times:
             return None
         name = min(self._new_times, key=lambda one: len(one.old))  # Others have fractions.
         times = sorted({one.old for one in self._new_times if one.new == name.new})
         return (f"{self._where} keeps its trials, which ran with another time in '{name.source}' "
                 f"({', '.join(times[:CHANGES_SHOWN_MAX])}); if that affects the results, pass "
-                "new=True. Their files keep their names: to find a model after resuming, store "
-                "its path with trial.set_user_attr")
+                "new=True")
 
-    def before_first_trial(self) -> str | None:
-        if self._study._home is None or not self._versions:
+    def before_first_trial(self) -> None:
+        if self._best is not None:
+            tags = self._stored(OUTPUTS_TAG, 1)
+            self._best.back_up(self._files, json.loads(tags[0]) if tags else ())
+
+    def after_trial(self, trial: Trial) -> None:
+        if self._best is not None and trial.state == "finished" and trial.value is not None:
+            self._best.note_result(float(trial.value))
+
+    def replaced_best(self, checks_variables: bool) -> str | None:
+        """After the trials, however they have ended."""
+        if self._study._home is not None:
+            self._history.variables = current_state(self.fingerprint.used)
+        if self._best is None:
             return None
-        self._best_tag = next(iter(self._stored(BEST_TAG, 1)), None)
-        if self._best_tag is None:
-            return None
-        return self._best.protect(self._best_tag, self._best_period(), self._may_be_overwritten,
-                                  self._study._home)
+        return self._best.check_files() or (
+            self._best.check_variables() if checks_variables else None)
 
-    def _best_period(self) -> tuple[float, float]:
-        study = self._study
-        with contextlib.suppress(WinnowError, KeyError):  # There may be no best trial.
-            run = ask("show", f"{study._info['id']}/{study._best()['trial']}", *study._where)
-            return run["start_time"] / 1000, run["end_time"] / 1000
-        return 0, 0
-
-    def _may_be_overwritten(self, path: str) -> bool:
-        return path not in self._data.digests and all(
-            one.old not in path for one in self._new_times)
+    def copy_earlier_files(self) -> str | None:
+        """Returns a notice."""
+        notice = None if self._study._home is None else self._files.copy_to_this_run()
+        self._history.times.update(self._new_times)
+        return notice
 
     def after(self, called: bool) -> str | None:
         if not called:
@@ -190,7 +219,7 @@ class FunctionCheck:
                     "pass new=True to start from scratch")
         return None
 
-    def tags(self, trial: Trial, opened: list[str]) -> dict[str, str]:
+    def tags(self, opened: list[str]) -> dict[str, str]:
         """For a trial with a result, and the files that it read. Failures leave the user free to
         fix the function."""
         unstored, self._unstored = self._unstored, {}
@@ -199,12 +228,11 @@ class FunctionCheck:
         if self._study._home is None:
             self._history.tags += tags.values()
             return {}
-        if self._best_tag is None and (
-                best := self._best.tag(trial.params.values(), self._study._home)):
-            self._best_tag = tags[BEST_TAG] = best
+        if self._has_restarted and FUNCTION_TAG in tags and (
+                self.fingerprint.has_state(tags[FUNCTION_TAG])):
+            written = [(os.path.relpath(path), when) for path, when in self._files.scan().items()
+                       if when >= self._since]
+            tags[OUTPUTS_TAG] = _as_tag(dict(written[:FILES_MAX]))
         if self._data.update(opened):
-            digests = dict(self._data.digests)
-            while len(text := json.dumps(digests)) > TAG_CHARS_MAX:
-                digests.popitem()
-            tags[DATA_TAG] = text
+            tags[DATA_TAG] = _as_tag(self._data.digests)
         return tags

@@ -81,7 +81,7 @@ def split_times(text: str, first: int, last: int) -> tuple[str, list[str]]:
 
 
 def is_clock_reading(started: int, value: Any) -> bool:
-    """Objectives use these to print how long they have run. A whole number is a setting."""
+    """Objectives use these to print how long they have run. An integer is a setting."""
     if type(value) is datetime.datetime:
         return started <= value.timestamp() <= time.time()
     return type(value) is float and not value.is_integer() and any(

@@ -14,7 +14,7 @@ import shutil
 import sys
 from collections.abc import Callable, Iterable
 
-from winnow._data_files import BLOCK_BYTES, file_time, modified_time
+from winnow._data_files import file_time, modified_time, starts_with
 from winnow._walk import walk
 from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.state import Run
@@ -30,14 +30,6 @@ CLOSING_S = 60
 # The same for libraries, after the script's exit handlers.
 EXIT_S = 3
 _SQLITE_COMPANIONS = "-wal", "-shm", "-journal"
-
-
-def starts_with(path: str, other: str) -> bool:
-    with io.FileIO(path) as file, io.FileIO(other) as start:
-        while block := start.read(BLOCK_BYTES):
-            if file.read(len(block)) != block:
-                return False
-    return True
 
 
 def _has_lost_rows(path: str, backup: str) -> bool | None:

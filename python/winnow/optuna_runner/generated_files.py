@@ -9,9 +9,8 @@ import shutil
 import tempfile
 from typing import Any
 
-from winnow._data_files import FILES_MAX, modified_time, timestamped
+from winnow._data_files import FILES_MAX, modified_time, starts_with, timestamped
 from winnow._wrapping import wrap_function
-from winnow.optuna_runner.backups import starts_with
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import Run

@@ -209,54 +209,81 @@ class FingerprintTest(unittest.TestCase):
             self.assertNotIn("called", second := search(*version)[1])
             self.assertIn(f"another time in 'config' ({stamp})", second)
 
-    def test_best_model_is_backed_up(self):
-        for number, (setup, best) in enumerate((
-                ("b = float('inf')", "b"), ("b = {'loss': 9}", "b['loss']"), ("b = [9]", "b[0]"),
-                ("class C: pass\nb = C(); b.loss = 9", "b.loss"))):
-            def search(trials, scope=None):
-                scope = scope or {**cell(setup), "out": self.directory, "calls": 0, "total": 0.0}
-                exec("def f(t):\n global b, calls, total\n loss = t.number + 0.5\n"
-                     f" if calls < 9 and loss < {best}:\n  {best} = loss\n"
-                     "  (out / 'BEST.TXT'.lower()).write_text(str(loss))\n"
-                     " calls += 1; total += loss\n return loss", scope)
-                winnow.minimize(scope["f"], UNIT, trials=trials, home=home)
-                return scope
+    def resumable(self, setup, body, losses=(0.5, 1.5, 2.5, 3.5, 0.25)):
+        """Returns a directory, and a function that runs the script and returns its warnings."""
+        out = pathlib.Path(tempfile.mkdtemp(dir=self.directory))
+        source = (f"import time\n{setup}\ndef save(name, loss):\n out.mkdir(exist_ok=True)\n"
+                  " (out / name.lower()).write_text(str(loss))\n"
+                  f"def f(t):\n global b, m\n loss = {losses}[t.number]\n time.sleep(0.02)\n"
+                  f" {body}\n time.sleep(0.02)\n return loss")
+        scope = {}
 
-            home = self.directory / f"lab{number}"
-            search(2, search(1))  # It still has the score.
-            search(2)  # No trial is left.
-            with self.assertWarnsRegex(UserWarning, "trials changed 'b.*backup of .*best.txt"):
-                search(3)
-            self.assertEqual([one.read_text() for one in home.rglob("best.txt")], ["0.5"])
-
-    def test_list_of_scores_is_not_restored(self):
-        source = "h = []\ndef f(t):\n h.append(loss := t['x'] + 1)\n return int(loss == min(h))"
-        winnow.minimize(cell(source)["f"], UNIT, trials=1, home=self.directory / "lab")
-        with self.assertWarnsRegex(UserWarning, "trials changed 'h'"):
-            winnow.minimize(cell(source)["f"], UNIT, trials=2, home=self.directory / "lab")
-
-    def test_file_of_the_best_trial_is_backed_up(self):
-        source = ("b = None\ndef f(t):\n global b\n loss = 0.5 - t.number\n"
-                  " if b is None or loss < b[0]:\n  b = loss, t\n"
-                  "  (out / f'{t.number}.pt').touch()\n return loss")
-
-        def search(trials):
-            (scope := cell(source))["out"] = self.directory
-            winnow.minimize(scope["f"], UNIT, trials=trials, home=self.directory / "lab")
-
-        search(2)
-        with self.assertWarnsRegex(UserWarning, "backup of .*/1.pt"):
-            search(3)
-
-    def test_parameters_and_limits_are_not_best_scores(self):
-        source = ("c, h, n = {'x': 0, 'sum': 0}, [], 1\ndef f(t):\n c['x'] = t['x']\n"
-                  " c['sum'] += 2.5\n h.append(2.5)\n a = c['x'] > n\n"
-                  " b = len(h) > n\n return a + b + (c['sum'] > 60)")
-        for trials in 1, 2:
+        def search(trials, restarts=True, below=".", **options):
+            if restarts:
+                scope["f"] = cell(source)["f"]
+                scope["f"].__globals__["out"] = out / below
             with warnings.catch_warnings(record=True) as caught:
                 warnings.simplefilter("always", UserWarning)
-                winnow.minimize(cell(source)["f"], UNIT, trials=trials, home=self.directory / "lab")
-            self.assertEqual(caught, [])
+                with contextlib.suppress(SystemExit), contextlib.redirect_stderr(io.StringIO()):
+                    winnow.minimize(scope["f"], UNIT, trials=trials, home=out / "lab", **options)
+            return "".join(str(one.message) for one in caught)
+        return out, search
+
+    def test_best_model_is_backed_up(self):
+        for setup, body in (
+                ("b = float('inf')", "if loss < b: b = loss"),
+                ("d = {'loss': 9}", "if loss < d['loss']: d.update(loss=loss)"),
+                ("class C: pass\nc = C(); c.loss = 9", "if loss < c.loss: c.loss = loss"),
+                ("h = []", "h.append(loss); h.sort()\n if h[0] is loss: pass")):
+            with self.subTest(body):
+                out, search = self.resumable(setup, f"{body}; save('BEST', loss)")
+                self.assertEqual(search(1) + search(2, restarts=False) + search(2), "")
+                for _ in range(2):
+                    self.assertRegex(search(4), "trial 0 is still .* replaced '[^']*/best';")
+                    self.assertEqual([one.read_text() for one in out.glob("lab/**/best")], ["0.5"])
+                self.assertEqual((search(5), list(out.glob("lab/model-backup*"))), ("", []))
+
+    def test_interrupted_trial_replaces_the_best_model(self):
+        out, search = self.resumable("b = 9", "if loss < b: b = loss; save('BEST', loss)\n"
+                                     " if t.number: raise SystemExit")
+        self.assertIn("replaced", search(1) + search(2))
+        self.assertEqual([one.read_text() for one in out.glob("lab/**/best")], ["0.5"])
+
+    def test_best_model_by_another_score(self):
+        out, search = self.resumable("b = 0", "if loss > b: b = loss; save('BEST', loss)",
+                                     (1.5, 9.5, 0.5, 2.5, 3.5))
+        self.assertIn("replaced", search(3) + search(5))
+        self.assertEqual([one.read_text() for one in out.glob("lab/**/best")], ["9.5"])
+
+    def test_best_model_in_a_variable(self):
+        for setup, body in (("b, m = 9, None", "if loss < b: b, m = loss, object()"),
+                            ("b = None", "if not b or loss < b[0]: b = loss, t")):
+            search = self.resumable(setup, body)[1]
+            self.assertRegex(search(1) + search(3), "^trial 0 is still the best, but 'b")
+            self.assertEqual(search(4, check_function=False) + search(5), "")
+
+    def test_correct_programs_get_no_warning_or_backup(self):
+        for body in ("b = min(b, loss); m += 1; save(f'{t.number}.pt', loss)",
+                     "m += 1; save('LAST', loss)",
+                     "m += 1\n with open(out / 'log', 'a') as log: print(loss, file=log)"):
+            with self.subTest(body):
+                out, search = self.resumable("b, m = 9, 0", body)
+                self.assertEqual(search(1) + search(3) + search(4), "")
+                self.assertEqual(list(out.glob("lab/model-backup*")), [])
+
+    def test_models_are_copied_to_the_new_directory(self):
+        out, search = self.resumable("", "save(f'{t.number}', loss); save('LAST', loss)")
+
+        def files(trials):
+            stamp = f"{datetime.datetime.now():%Y%m%d-%H%M%S.%f}"
+            self.assertEqual(search(trials, below=stamp), "")
+            return {one.name: float(one.read_text()) for one in (out / stamp).iterdir()}
+
+        self.assertEqual(files(2), {"0": 0.5, "1": 1.5, "last": 1.5})
+        for _ in range(2):
+            self.assertEqual(files(3), {"0": 0.5, "1": 1.5, "2": 2.5, "last": 2.5})
+        with unittest.mock.patch("winnow._trial_files.COPIED_BYTES_MAX", 0):
+            self.assertEqual(files(3), {"0": 0.5})
 
     def test_unknown_bytecode_gives_no_warning(self):
         self.assertTrue(_dependencies.knows_bytecode())

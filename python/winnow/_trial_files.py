@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Finds the files that a study's earlier trials wrote, by their modification times."""
+from __future__ import annotations
+
+import bisect
+import contextlib
+import functools
+import itertools
+import os
+import shutil
+from collections.abc import Callable, Iterable
+
+from winnow._data_files import FILES_MAX, modified_time
+from winnow._ledger import Message
+from winnow._program import WinnowError
+from winnow._reads import named_files
+from winnow._run_times import NewTime
+from winnow._study import Study
+from winnow._walk import walk
+
+# Of the trials other than the best one.
+COPIED_BYTES_MAX = 1 << 28
+# The clock that dates files advances once per tick of the kernel.
+FILE_CLOCK_LAG_MS = 10
+
+
+def best_of(study: Study) -> Message:
+    """Has its number as `trial`, and its `value`. Empty if there is none."""
+    try:
+        return study._best()
+    except WinnowError:
+        return {}
+
+
+def copy_file(source: str, target: str) -> bool:
+    """With its modification time. Leaves no partial file, and room on the disk for trials."""
+    directory, name = os.path.split(target)
+    partial = os.path.join(directory, f".{name}.partial")
+    try:
+        os.makedirs(directory, exist_ok=True)
+        if 2 * os.path.getsize(source) > shutil.disk_usage(directory).free:
+            return False
+        os.replace(shutil.copy2(source, partial), target)
+    except OSError:
+        return False
+    finally:
+        with contextlib.suppress(OSError):
+            os.unlink(partial)
+    return True
+
+
+def _during(rows: Iterable[Message]) -> Callable[[float], bool]:
+    """Whether one of these trials was running when a file got that time."""
+    periods = sorted((row["start_time"] - FILE_CLOCK_LAG_MS, row["end_time"] + 1) for row in rows)
+    starts = [start for start, _ in periods]
+    ends = [0, *itertools.accumulate((end for _, end in periods), max)]
+    return lambda when: bool(1000 * when <= ends[bisect.bisect(starts, 1000 * when)])
+
+
+class TrialFiles:
+    """For one call of optimize. `strings` are the function's, and may name files or directories."""
+
+    def __init__(self, study: Study, strings: set[str], new_times: list[NewTime]) -> None:
+        self._study = study
+        self._times = sorted({(one.old, one.new) for one in new_times},
+                             key=lambda pair: (-len(pair[0]), pair))
+        self._strings = strings | {text.replace(new, old) for text in strings
+                                   for old, new in self._times}
+        self._new_names = {name for text in strings for name in text.split(os.sep)
+                           if any(new in name for _, new in self._times)}
+
+    def scan(self) -> dict[str, float]:
+        """Modification times by real paths, the newest first."""
+        tops = sorted(text for text in self._strings if text.strip("./") and os.path.isdir(text))
+        paths = {entry.path for top in (*tops[:FILES_MAX], ".")
+                 for entry in walk(top, str(self._study._home)) if not entry.is_symlink()}
+        paths.update(map(os.path.realpath, named_files(self._strings)))
+        found = [(when, path) for path in paths if (when := modified_time(path))]
+        return {path: when for when, path in sorted(found, reverse=True)}
+
+    @functools.cached_property
+    def _files(self) -> dict[str, float]:
+        return self.scan()
+
+    @functools.cached_property
+    def _trials(self) -> list[Message]:
+        return [row for row in self._study._all_rows()
+                if row.get("start_time") and row.get("end_time")]
+
+    def _written_by(self, rows: Iterable[Message]) -> list[str]:
+        is_theirs = _during(rows)
+        return [path for path, when in self._files.items() if is_theirs(when)]
+
+    def of_trial(self, number: int | None) -> list[str]:
+        return self._written_by(row for row in self._trials if row["number"] == number)
+
+    def skipped_by_a_trial(self, paths: Iterable[str]) -> list[str]:
+        """Those that the last finished trial did not write."""
+        start = max((row["start_time"] for row in self._trials if row["state"] == "finished"),
+                    default=0) - FILE_CLOCK_LAG_MS
+        return [path for path in paths if 0 < 1000 * self._files.get(path, 0) < start]
+
+    def path_in_this_run(self, path: str) -> str:
+        """Another script may have started at the same time, but has other names."""
+        renamed = functools.reduce(lambda text, pair: text.replace(*pair), self._times, path)
+        is_own = not self._new_names or any(name in renamed for name in self._new_names)
+        return renamed if is_own else path
+
+    def copy_to_this_run(self) -> str | None:
+        """A script that names its outputs by the time of its start looks for all models there.
+        Never replaces a file. Returns a notice."""
+        if not self._times:
+            return None
+        best = self.of_trial(best_of(self._study).get("trial"))
+        sources: dict[str, str] = {}  # By target. Several runs may have a file of that name.
+        for path in *best, *self._written_by(self._trials):
+            sources.setdefault(self.path_in_this_run(path), path)
+        copied, left, room, unlimited = [], [], COPIED_BYTES_MAX, set(best)
+        for target, path in sources.items():
+            if modified_time(path) in (None, modified_time(target)):
+                continue
+            size = 0 if path in unlimited else os.path.getsize(path)
+            if size <= room and not os.path.lexists(target) and copy_file(path, target):
+                copied.append(target)
+                room -= size
+            else:
+                left.append(path)
+        parts = [f"copied the earlier trials' files to {summary(copied)}"] if copied else []
+        parts += [f"did not copy {summary(left)} (too large, or the name is taken)"] if left else []
+        return "; ".join(parts) or None
+
+
+def summary(paths: list[str]) -> str:
+    others = f" and {len(paths) - 1} more" if len(paths) > 1 else ""
+    return f"'{os.path.relpath(paths[0])}'{others}"
