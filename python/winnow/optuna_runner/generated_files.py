@@ -3,14 +3,12 @@
 training. If another run replaces one, a resume must write it again instead of holding that back."""
 from __future__ import annotations
 
-import contextlib
 import os
 import shutil
 import tempfile
 from typing import Any
 
 from winnow._data_files import FILES_MAX, modified_time, starts_with, timestamped
-from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.script_files import OpenFiles, installed_files
 from winnow.optuna_runner.state import Run
@@ -22,8 +20,7 @@ class GeneratedFiles:
         self._script = script
         self._written: set[str] = set()
         script.observers["generated"] = self._on_open
-        for name in "rename", "replace":
-            wrap_function(os, name, self._rename)
+        script.rename_observers["generated"] = self._add
 
     @property
     def _times(self) -> dict[str, float | None]:
@@ -31,18 +28,17 @@ class GeneratedFiles:
         times: dict[str, float | None] = self._run.record.get("generated", {})
         return times
 
-    def _on_open(self, file: Any, _is_new: bool) -> None:
-        if "w" in file.mode and len(self._written) < FILES_MAX:
-            self._written.add(os.path.realpath(os.fsdecode(file.name)))
+    def _add(self, name: Any) -> None:
+        if len(self._written) < FILES_MAX:
+            self._written.add(os.path.realpath(os.fsdecode(name)))
 
-    def _rename(self, original: Any, src: Any, dst: Any, **options: Any) -> None:
-        original(src, dst, **options)
-        if "generated" in self._script.observers and len(self._written) < FILES_MAX:
-            with contextlib.suppress(OSError):  # The working directory may be gone.
-                self._written.add(os.path.realpath(os.fsdecode(dst)))
+    def _on_open(self, file: Any, _is_new: bool) -> None:
+        if "w" in file.mode:
+            self._add(file.name)
 
     def end_setup(self) -> None:
         """At each call of optimize. Files that are still open are logs."""
+        self._script.rename_observers.pop("generated", None)
         if self._script.observers.pop("generated", None) and not self._run.record["calls"]:
             logs = {os.path.realpath(os.fsdecode(file.name)) for file in self._script.flush()
                     if not isinstance(file.name, int)}

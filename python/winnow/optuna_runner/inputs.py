@@ -16,7 +16,6 @@ from typing import Any
 
 from winnow._data_files import modified_time
 from winnow._reads import MODULE_ENDINGS, may_be_data
-from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file
@@ -99,11 +98,6 @@ class LoadedFiles:
         elif not self.is_in_call and not os.fsdecode(file.name).endswith(MODULE_ENDINGS):
             self.add_text(file.name)
 
-    def _rename(self, original: Any, src: Any, dst: Any, **options: Any) -> None:
-        original(src, dst, **options)
-        with contextlib.suppress(OSError):  # The working directory may be gone.
-            self.note_write(dst)
-
     def install(self, files: OpenFiles) -> None:
         original = importlib.machinery.SourceFileLoader.path_stats
 
@@ -114,8 +108,7 @@ class LoadedFiles:
 
         setattr(importlib.machinery.SourceFileLoader, "path_stats", path_stats)
         files.observers["inputs"] = self._on_open
-        for name in "rename", "replace":
-            wrap_function(os, name, self._rename)
+        files.rename_observers["inputs"] = self.note_write
 
 
 class SweepInputs:

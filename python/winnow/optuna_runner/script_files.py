@@ -52,11 +52,20 @@ class OpenFiles:
         self.directories: set[str] = set()  # Made by the driver.
         # They get each file that is opened by name, and whether appending has created it.
         self.observers: dict[str, Callable[[Any, bool], None]] = {}
+        self.rename_observers: dict[str, Callable[[Any], None]] = {}  # They get the new name.
 
     def install(self) -> None:
         wrap_function(builtins, "open", self._open)
         wrap_function(io, "open", self._open)
         wrap_function(os, "mkdir", self._mkdir)
+        for name in "rename", "replace":
+            wrap_function(os, name, self._rename)
+
+    def _rename(self, original: Any, src: Any, dst: Any, **kwargs: Any) -> None:
+        original(src, dst, **kwargs)
+        for observe in list(self.rename_observers.values()):
+            with contextlib.suppress(OSError):  # The working directory may be gone.
+                observe(dst)
 
     def _mkdir(self, original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
         original(path, *args, **kwargs)
@@ -139,9 +148,8 @@ class ProtectedFiles(OpenFiles):
         super().install()
         for module, name in (os, "remove"), (os, "unlink"), (os, "rmdir"), (shutil, "rmtree"):
             wrap_function(module, name, self._delete)
-        for name, function in (("rename", self._rename), ("replace", self._rename),
-                               ("open", self._open_descriptor),
-                               ("symlink", self._link), ("link", self._link)):
+        for name, function in (("open", self._open_descriptor), ("symlink", self._link),
+                               ("link", self._link)):
             wrap_function(os, name, function)
         after_import("torch", self._patch_torch)
 
