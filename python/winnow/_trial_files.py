@@ -53,7 +53,7 @@ def _during(rows: Iterable[Message]) -> Callable[[float], bool]:
     """Whether one of these trials was running when a file got that time."""
     periods = sorted((row["start_time"] - FILE_CLOCK_LAG_MS, row["end_time"] + 1) for row in rows)
     starts = [start for start, _ in periods]
-    ends = [0, *itertools.accumulate((end for _, end in periods), max)]
+    ends: list[int] = [0, *itertools.accumulate((end for _, end in periods), max)]
     return lambda when: bool(1000 * when <= ends[bisect.bisect(starts, 1000 * when)])
 
 

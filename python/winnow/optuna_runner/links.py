@@ -12,7 +12,7 @@ from collections.abc import Iterable, Mapping
 
 from winnow._run_times import GAP, PROCESS_START, STARTED, split_times
 from winnow._walk import walk
-from winnow.optuna_runner.script import notify
+from winnow.optuna_runner.script import CannotResume, notify
 from winnow.optuna_runner.script_files import installed_files
 
 
@@ -35,6 +35,18 @@ def _has_only_new_time(link: str, old: str, new: str) -> bool:
     rest = split_times(new, STARTED, int(time.time()))[0]
     return (os.lstat(link).st_mtime >= PROCESS_START
             and fnmatch.fnmatch(old, glob.escape(rest).replace(GAP, "*")))
+
+
+def check_moved(earlier: Mapping[str, str], start: float, end: float, texts: list[str]) -> None:
+    """Trials must not follow a link that something else has moved between these times. `texts`
+    are where the objective may find its name."""
+    for link, new in targets(earlier).items():
+        old = os.path.join(os.path.dirname(link), earlier[link])
+        is_moved = os.path.isdir(old) and os.path.realpath(old) != os.path.realpath(link)
+        if is_moved and start < os.lstat(link).st_mtime < end and any(
+                os.path.basename(link) in text for text in texts):
+            raise CannotResume(f"'{os.path.relpath(link)}' now leads to '{new}'; point it at "
+                               f"'{earlier[link]}' again to resume")
 
 
 def restore(earlier: Mapping[str, str]) -> None:

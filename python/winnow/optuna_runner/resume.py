@@ -30,6 +30,10 @@ def _earlier_contents(call: dict[str, Any]) -> dict[str, bytes]:
     return earlier_contents({**call.get("configs", {}), **call.get("data", {})})
 
 
+def _input_texts(call: dict[str, Any]) -> list[str]:
+    return [read_text(path) or "" for path in (*call.get("data", {}), *call.get("configs", {}))]
+
+
 class CallRecord:
     """`stored` is the call's entry in the run's record, and `progress` what its snapshot had."""
 
@@ -97,9 +101,7 @@ class CallRecord:
     def _keep_earlier_names(self, call: dict[str, Any]) -> None:
         earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
-        texts = [read_text(path) or ""
-                 for path in (*call.get("data", {}), *call.get("configs", {}))]
-        texts += map(os.fsdecode, _earlier_contents(call).values())
+        texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
         used = sorted(name for name in renewed
                       if not name[0].isdigit() or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
@@ -169,6 +171,9 @@ class CallRecord:
                                f"{unhandled[0]['index']}, or in its callbacks")
         if not earlier["done"]:
             self._driver.resumed_files.check_generated(earlier.get("data", {}))
+            links.check_moved(earlier.get("links", {}), modified_time(path) or 0,
+                              self._driver.resumed_files.started,
+                              [*self._used.strings(), *_input_texts(earlier)])
         self._snapshot.restore(path, progress["variables"])
 
     def _match(self) -> dict[str, Any] | None:

@@ -12,7 +12,7 @@ import shutil
 import sys
 from typing import Any
 
-from winnow._data_files import changed_data, modified_time
+from winnow._data_files import changed_data, file_time, modified_time
 from winnow._reads import ReadObserver
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.generated_files import GeneratedFiles
@@ -31,6 +31,7 @@ class ResumedFiles:
         self._journals: set[str] = set()
         self._databases: set[str] = set()
         self._backups: Backups | None = None
+        self.started = file_time()
         self.generated = GeneratedFiles(run, script)
         self.is_active = False
 

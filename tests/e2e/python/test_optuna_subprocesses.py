@@ -307,6 +307,25 @@ def the_final_step_gets_its_own_config(lab):
     equal([one.read_text() for one in backups], ["other"] * 2)
 
 
+def a_link_that_another_run_has_moved_stops_it(lab):
+    write(lab, """
+        time.sleep(0.1)
+        os.system("mkdir first && ln -s first latest")
+        def objective(trial):
+            note("latest/log", trial.number)
+            interrupt("once")
+            return 0
+        optuna.create_study().optimize(objective, n_trials=2)
+    """)
+    tune(lab, status=130)
+    lab.write("work/other/log", "other")
+    for target, status in ("other", 2), ("first", 0):
+        os.unlink(latest := lab.path("work", "latest"))
+        os.symlink(target, latest)
+        equal("point it at 'first'" in tune(lab, status=status)[2], status == 2)
+    equal(lab.lines("work/first/log") + lab.lines("work/other/log"), ["0", "1", "other"])
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -317,4 +336,5 @@ else:
          files_that_the_setup_writes_may_have_another_time,
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
-         the_config_of_another_run_stops_it, the_final_step_gets_its_own_config)
+         the_config_of_another_run_stops_it, the_final_step_gets_its_own_config,
+         a_link_that_another_run_has_moved_stops_it)
