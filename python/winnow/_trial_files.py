@@ -5,7 +5,6 @@ from __future__ import annotations
 import bisect
 import contextlib
 import functools
-import itertools
 import os
 import shutil
 from collections.abc import Callable, Iterable
@@ -53,8 +52,10 @@ def _during(rows: Iterable[Message]) -> Callable[[float], bool]:
     """Whether one of these trials was running when a file got that time."""
     periods = sorted((row["start_time"] - FILE_CLOCK_LAG_MS, row["end_time"] + 1) for row in rows)
     starts = [start for start, _ in periods]
-    ends: list[int] = [0, *itertools.accumulate((end for _, end in periods), max)]
-    return lambda when: bool(1000 * when <= ends[bisect.bisect(starts, 1000 * when)])
+    ends = [0]  # The latest among the first 0, 1, 2… periods, which may overlap.
+    for _, end in periods:
+        ends.append(max(ends[-1], end))
+    return lambda when: 1000 * when <= ends[bisect.bisect(starts, 1000 * when)]
 
 
 class TrialFiles:
