@@ -6,48 +6,14 @@ from __future__ import annotations
 import contextlib
 import filecmp
 import glob
-import math
-import operator
 import os
 import shutil
 from collections.abc import Iterable, Iterator
-from typing import Any
 
 from winnow._data_files import FILES_MAX, modified_time, starts_with
-from winnow._dependencies import Dependencies
-from winnow._fingerprint import PARTS_MAX
-from winnow._inspection import guarded
 from winnow._study import Study
-from winnow._trial_files import TrialFiles, best_of, copy_file, summary
-
-# Stands for `..` in the path of a backup.
-PARENT = "%parent"
-ADVICE = ("Variables are not restored, so a best score starts again: restore it before the search, "
-          "or save a model for each trial")
-
-# By name: a number, or the identity of another object.
-State = dict[str, Any]
-
-
-def _identity(value: Any) -> Any:
-    if hasattr(type(value), "shape"):  # NumPy or PyTorch
-        value = guarded(operator.methodcaller("item"), value, default=value)
-    return value if type(value) in (int, float, bool, type(None)) else hex(id(value))
-
-
-def _parts(value: Any) -> Iterable[tuple[Any, Any]]:
-    if type(value) is dict and len(value) <= PARTS_MAX:
-        return [(key, one) for key, one in list(value.items()) if type(key) is str]
-    return enumerate(value[:PARTS_MAX]) if type(value) is tuple else ()
-
-
-def current_state(used: Dependencies) -> State:
-    values = {**used.values, **{name: one.get() for name, one in used.locations.items()}}
-    state: State = {}
-    for name, value in values.items():
-        parts = {f"{name}[{key}]": one for key, one in _parts(value)} or {name: value}
-        state.update((part, _identity(one)) for part, one in parts.items())
-    return state
+from winnow._trial_files import (PARENT, TrialFiles, backup_path, backup_prefix, best_of, copy_file,
+                                 summary)
 
 
 def _is_intact(path: str, backup: str) -> bool:
@@ -60,14 +26,10 @@ def _is_intact(path: str, backup: str) -> bool:
 class BestSoFar:
     """For one call of optimize, on a study with a home. Backups outlast a killed process."""
 
-    def __init__(self, study: Study, used: Dependencies) -> None:
+    def __init__(self, study: Study) -> None:
         self._study = study
-        self._used = used
         self._best = best_of(study)
-        self._initial = current_state(used)
-        home = str(study._home)  # It may be the address of a coordinator.
-        self._prefix = os.path.join(home if os.path.isdir(home) else os.getcwd(),
-                                    f"model-backup-{study._info['id'][:8]}-")
+        self._prefix = backup_prefix(study, "model")
         self._directory = f"{self._prefix}{self._best.get('trial')}"
         self._backups = dict(self._stored_backups())  # By the paths that they stand for.
         self._unsaved: dict[str, float | None] = {}  # Modification times.
@@ -87,7 +49,7 @@ class BestSoFar:
         latest = map(files.path_in_this_run, set(paths).difference(files.skipped_by_a_trial(paths)))
         self._always_written = {path: modified_time(path) for path in latest}
         for path in *paths, *files.skipped_by_a_trial(map(os.path.realpath, first_outputs)):
-            backup = os.path.join(self._directory, os.path.relpath(path).replace("..", PARENT))
+            backup = backup_path(self._directory, path)
             if (renamed := files.path_in_this_run(path)) != path:
                 if not os.path.exists(renamed):  # Otherwise the script's setup writes it.
                     self._backups.setdefault(renamed, path)
@@ -134,21 +96,5 @@ class BestSoFar:
         remedy = (f"the earlier version is '{os.path.relpath(backup)}'" if backup
                   else "there was no room for a backup")
         return (f"trial {self._best['trial']} is still the best, but a later one has replaced "
-                f"{summary(lost)}; {remedy}. {ADVICE}")
-
-    def check_variables(self) -> str | None:
-        """Warns if one has the best score of this call, and another a model or its parameters.
-        Integers are counters."""
-        if not self._values or not self._is_unbeaten():
-            return None
-        score = min(self._values, key=self._distance)
-        changed = {name: now for name, now in current_state(self._used).items()
-                   if type(now) in (float, str) and now != self._initial.get(name)}
-        scores = [name for name, now in changed.items() if type(now) is float and (
-            self._initial.get(name) in (math.inf, -math.inf)
-            or any(math.isclose(now, one, rel_tol=1e-6) for one in (score, -score, 1 - score)))]
-        others = [name for name in changed if name not in scores]
-        if not scores or not others:
-            return None
-        return (f"trial {self._best['trial']} is still the best, but '{scores[0]}' and "
-                f"'{others[0]}' come from a later one. {ADVICE}")
+                f"{summary(lost)}; {remedy}. Variables are not restored, so a best score starts "
+                "again: restore it before the search, or save a model for each trial")

@@ -35,7 +35,7 @@ _LIBRARIES = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "pur
 _JUMPS = frozenset(dis.hasjrel + dis.hasjabs)
 
 
-def _is_users(path: object) -> bool:
+def is_users(path: object) -> bool:
     return (isinstance(path, str) and not path.startswith((*_LIBRARIES, "<frozen"))
             and "site-packages" not in path and "dist-packages" not in path
             and os.path.dirname(path) != os.path.dirname(__file__))
@@ -43,7 +43,7 @@ def _is_users(path: object) -> bool:
 
 @functools.lru_cache(maxsize=1000)
 def _code_hash(code: types.CodeType, ranges: bool) -> str:
-    digester = Digester(_is_users)
+    digester = Digester(is_users)
     return text_hash(repr([
         (one.opname.replace("LOAD_METHOD", "LOAD_ATTR"),
          None if one.opcode in _JUMPS else digester.digest(one.argval))
@@ -63,7 +63,7 @@ def _module_code(name: str) -> tuple[types.CodeType, str | None] | None:
             if spec is None:
                 return None
             path = list(spec.submodule_search_locations or ())
-        if spec is not None and spec.origin is not None and _is_users(spec.origin):
+        if spec is not None and spec.origin is not None and is_users(spec.origin):
             with open(spec.origin, "rb") as file:
                 return (compile(file.read(), spec.origin, "exec", dont_inherit=True),
                         name if path else name.rpartition(".")[0])
@@ -98,7 +98,7 @@ class Fingerprint:
     """`code` and `values` have hashes by name. `words` has the attribute names in the code."""
 
     def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
-        used = self.used = Dependencies(_is_users, ranges)
+        used = self.used = Dependencies(is_users, ranges)
         used.add_function(function)
         for name, value in list(used.suggested.items()):
             if type(value) in (list, tuple, dict):
@@ -115,7 +115,7 @@ class Fingerprint:
         self.code = {name: digest for name, digest in code_hashes(used, ranges).items()
                      if used.functions[name] is not root}
         self._add_modules(used.imports, ranges)
-        self._digester = TimelessDigester(_is_users)
+        self._digester = TimelessDigester(is_users)
         self.values: dict[str, str] = {}
         # For the values with the time of this run: a hash without it, and then the times.
         self._timeless: dict[str, list[str]] = {}
@@ -151,7 +151,7 @@ class Fingerprint:
         self.values[name] = self._digester.digest(value)[:HASH_CHARS]
         if times := self._digester.times:
             self._timeless[name] = [self.values[name], *times[:TIMES_MAX]]
-            self.values[name] = Digester(_is_users).digest(value)[:HASH_CHARS]
+            self.values[name] = Digester(is_users).digest(value)[:HASH_CHARS]
         if depth < PART_DEPTH_MAX and len(self.values) < PARTS_MAX * 10:
             self._parts[name] = list(parts)
             for part, one in parts.items():

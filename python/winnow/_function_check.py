@@ -10,26 +10,23 @@ from __future__ import annotations
 
 import dataclasses
 import json
-import os
 import weakref
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 
-from winnow._best_so_far import BestSoFar, State, current_state
-from winnow._data_files import FILES_MAX, DataFiles, changed_data, file_time, new_times
+from winnow._data_files import DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
 from winnow._inspection import guarded
 from winnow._program import ask
+from winnow._restart import Restart
 from winnow._run_times import NewTime
 from winnow._space import SearchSpace
 from winnow._study import Study
-from winnow._trial import Objective, Trial
-from winnow._trial_files import TrialFiles
+from winnow._trial import Objective
 
 FUNCTION_TAG = "python.function"
 RANGES_TAG = "python.function_with_ranges"
 DATA_TAG = "python.data_files"
-OUTPUTS_TAG = "python.first_outputs"
 CHANGES_SHOWN_MAX = 5
 VERSIONS_MAX = 100
 
@@ -39,7 +36,6 @@ class _History:
     """What earlier calls in this process have found out about a study."""
     tags: list[str] = dataclasses.field(default_factory=list)  # of a study without a home
     state: set[str] = dataclasses.field(default_factory=set)  # the values that trials change
-    variables: State | None = None  # after the last call
     times: set[NewTime] = dataclasses.field(default_factory=set)  # those that have their files
 
 
@@ -103,14 +99,8 @@ class FunctionCheck:
         if study._home is not None and study._info["open"]:
             self._unstored[RANGES_TAG] = self._take(ranges=True)
         self._warned = False
-        self._files = TrialFiles(study, self.fingerprint.strings, self._new_times)
-        self._has_restarted = study._home is not None and (
-            current_state(self.fingerprint.used) != self._history.variables)
-        self._best: BestSoFar | None = None
-        # A best score may be in a variable, or in a file of the run's directory.
-        if self._has_restarted and (
-                self._new_times or any(map(self.fingerprint.has_state, functions))):
-            self._best = BestSoFar(study, self.fingerprint.used)
+        self._has_state = any(map(self.fingerprint.has_state, functions))
+        self.restart: Restart | None = None
 
     def _compare_data(self, renewed: list[NewTime]) -> None:
         study = self._study
@@ -119,8 +109,7 @@ class FunctionCheck:
         self._new_times = [one for one in renewed + in_files if one not in self._history.times]
         self._changed_data = changed_data(stored[0], renewed)
         outdated = {*self._changed_data, *(one.source for one in new_times(stored[0]))}
-        self._since = file_time()
-        self._data = DataFiles(self._since, {
+        self._data = DataFiles(file_time(), {
             path: digest for path, digest in stored[0].items() if path not in outdated})
 
     def _take(self, ranges: bool) -> Fingerprint:
@@ -169,29 +158,20 @@ class FunctionCheck:
                 f"({', '.join(times[:CHANGES_SHOWN_MAX])}); if that affects the results, pass "
                 "new=True")
 
-    def before_first_trial(self) -> None:
-        if self._best is not None:
-            tags = self._stored(OUTPUTS_TAG, 1)
-            self._best.back_up(self._files, json.loads(tags[0]) if tags else ())
-
-    def after_trial(self, trial: Trial) -> None:
-        if self._best is not None and trial.state == "finished" and trial.value is not None:
-            self._best.note_result(float(trial.value))
-
-    def replaced_best(self, checks_variables: bool) -> str | None:
-        """After the trials, however they have ended."""
-        if self._study._home is not None:
-            self._history.variables = current_state(self.fingerprint.used)
-        if self._best is None:
-            return None
-        return self._best.check_files() or (
-            self._best.check_variables() if checks_variables else None)
-
-    def copy_earlier_files(self) -> str | None:
-        """Returns a notice."""
-        notice = None if self._study._home is None else self._files.copy_to_this_run()
+    def around_trials(self, run: Callable[[], None], checks_variables: bool) -> None:
+        if self._study._home is None:
+            run()
+            return
+        self.restart = Restart(self._study, self.fingerprint, self._new_times, self._has_state,
+                               self._stored)
+        if checks_variables:
+            self.restart.check_variables()
+        try:
+            run()
+        finally:
+            self.restart.end()
+        self.restart.copy_earlier_files()
         self._history.times.update(self._new_times)
-        return notice
 
     def after(self, called: bool) -> str | None:
         if not called:
@@ -228,11 +208,9 @@ class FunctionCheck:
         if self._study._home is None:
             self._history.tags += tags.values()
             return {}
-        if self._has_restarted and FUNCTION_TAG in tags and (
-                self.fingerprint.has_state(tags[FUNCTION_TAG])):
-            written = [(os.path.relpath(path), when) for path, when in self._files.scan().items()
-                       if when >= self._since]
-            tags[OUTPUTS_TAG] = _as_tag(dict(written[:FILES_MAX]))
+        has_state = FUNCTION_TAG in tags and self.fingerprint.has_state(tags[FUNCTION_TAG])
+        if self.restart is not None:
+            tags.update((tag, _as_tag(one)) for tag, one in self.restart.tags(has_state).items())
         if self._data.update(opened):
             tags[DATA_TAG] = _as_tag(self._data.digests)
         return tags

@@ -88,8 +88,8 @@ class _Run:
                 with uninterrupted():
                     trial = self._study.ask()
                     self._running[trial.number] = trial
-                    if not self.started:
-                        self._check.before_first_trial()
+                    if self._check.restart and not self.started:
+                        self._check.restart.before_first_trial()
                     self._workers.start(trial)
             except StudyEnded:
                 break
@@ -109,7 +109,8 @@ class _Run:
         with uninterrupted():
             self._study._end(trial, outcome.state, outcome.results, outcome.cause, tags)
             del self._running[trial.number]
-        self._check.after_trial(trial)
+        if self._check.restart:
+            self._check.restart.after_trial(trial)
         self._error = self._error or outcome.error
         self._failures = self._failures + 1 if failed else 0
         if self._failures >= FAILURES_IN_A_ROW_MAX and self._options.n_trials is None:
@@ -203,13 +204,7 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
                 ReadObserver(named_files(check.fingerprint.strings)))
     study._stopped = False
     run = _Run(study, _workers(task, options), options, check)
-    try:
-        run.run()
-    finally:
-        if message := check.replaced_best(checks_variables=options.check_function):
-            warn(message)
-    if message := check.copy_earlier_files():
-        print(f"winnow: {message}", file=sys.stderr)
+    check.around_trials(run.run, checks_variables=options.check_function)
     if options.check_function and (message := check.after(called=run.started > 0)):
         warn(message)
 

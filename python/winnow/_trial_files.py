@@ -7,12 +7,12 @@ import contextlib
 import functools
 import os
 import shutil
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 
-from winnow._data_files import FILES_MAX, modified_time
+from winnow._data_files import FILES_MAX, SAMPLE_BYTES, modified_time
 from winnow._ledger import Message
 from winnow._program import WinnowError
-from winnow._reads import named_files
+from winnow._reads import MODULE_ENDINGS, named_files
 from winnow._run_times import NewTime
 from winnow._study import Study
 from winnow._walk import walk
@@ -21,6 +21,10 @@ from winnow._walk import walk
 COPIED_BYTES_MAX = 1 << 28
 # The clock that dates files advances once per tick of the kernel.
 FILE_CLOCK_LAG_MS = 10
+# A script saves its results within this time after its last trial, unless it trains again.
+SAVING_S = 60
+# Stands for `..` in the path of a backup.
+PARENT = "%parent"
 
 
 def best_of(study: Study) -> Message:
@@ -29,6 +33,16 @@ def best_of(study: Study) -> Message:
         return study._best()
     except WinnowError:
         return {}
+
+
+def backup_prefix(study: Study, kind: str) -> str:
+    home = str(study._home)  # It may be the address of a coordinator.
+    return os.path.join(home if os.path.isdir(home) else os.getcwd(),
+                        f"{kind}-backup-{study._info['id'][:8]}-")
+
+
+def backup_path(directory: str, path: str) -> str:
+    return os.path.join(directory, os.path.relpath(path).replace("..", PARENT))
 
 
 def copy_file(source: str, target: str) -> bool:
@@ -70,7 +84,7 @@ class TrialFiles:
         self._new_names = {name for text in strings for name in text.split(os.sep)
                            if any(new in name for _, new in self._times)}
 
-    def scan(self) -> dict[str, float]:
+    def _scan(self) -> dict[str, float]:
         """Modification times by real paths, the newest first."""
         tops = sorted(text for text in self._strings if text.strip("./") and os.path.isdir(text))
         paths = {entry.path for top in (*tops[:FILES_MAX], ".")
@@ -81,7 +95,7 @@ class TrialFiles:
 
     @functools.cached_property
     def _files(self) -> dict[str, float]:
-        return self.scan()
+        return self._scan()
 
     @functools.cached_property
     def _trials(self) -> list[Message]:
@@ -101,6 +115,34 @@ class TrialFiles:
                     default=0) - FILE_CLOCK_LAG_MS
         return [path for path in paths if 0 < 1000 * self._files.get(path, 0) < start]
 
+    def trial_count(self) -> int:
+        return len(self._trials)
+
+    def after_trials(self, strings: set[str]) -> list[str]:
+        """The script's own outputs, the oldest first. `strings` may end their paths."""
+        end = max((row["end_time"] / 1000 for row in self._trials), default=0)
+        endings = tuple(name for name in map(os.path.basename, strings) if "." in name)
+        return [path for path, when in reversed(self._files.items())
+                if when > end - FILE_CLOCK_LAG_MS / 1000 and not path.endswith(MODULE_ENDINGS)
+                and (when < end + SAVING_S or path.endswith(endings))]
+
+    def sizes_since(self, since: float) -> dict[str, int]:
+        """Of the newest files, by their relative paths."""
+        sizes = {}
+        for path in [path for path, when in self._scan().items() if when >= since][:FILES_MAX]:
+            with contextlib.suppress(OSError):
+                sizes[os.path.relpath(path)] = os.path.getsize(path)
+        return sizes
+
+    def grown_texts(self, sizes: Mapping[str, int]) -> list[str]:
+        """Those that are a quarter larger now. The digits of numbers vary by less."""
+        grown = []
+        for path, size in sizes.items():
+            with contextlib.suppress(OSError), open(path, "rb") as file:
+                if 4 * os.path.getsize(path) > 5 * size and b"\0" not in file.read(SAMPLE_BYTES):
+                    grown.append(os.path.realpath(path))
+        return grown
+
     def path_in_this_run(self, path: str) -> str:
         """Another script may have started at the same time, but has other names."""
         renamed = functools.reduce(lambda text, pair: text.replace(*pair), self._times, path)
@@ -113,22 +155,22 @@ class TrialFiles:
         if not self._times:
             return None
         best = self.of_trial(best_of(self._study).get("trial"))
-        sources: dict[str, str] = {}  # By target. Several runs may have a file of that name.
-        for path in *best, *self._written_by(self._trials):
-            sources.setdefault(self.path_in_this_run(path), path)
-        copied, left, room, unlimited = [], [], COPIED_BYTES_MAX, set(best)
-        for target, path in sources.items():
-            if modified_time(path) in (None, modified_time(target)):
+        copied, taken, large, room, unlimited = [], [], [], COPIED_BYTES_MAX, set(best)
+        for path in dict.fromkeys([*best, *self._written_by(self._trials)]):
+            if modified_time(path) in (None, modified_time(target := self.path_in_this_run(path))):
                 continue
             size = 0 if path in unlimited else os.path.getsize(path)
-            if size <= room and not os.path.lexists(target) and copy_file(path, target):
+            if os.path.lexists(target):
+                taken.append(path)
+            elif size <= room and copy_file(path, target):
                 copied.append(target)
                 room -= size
             else:
-                left.append(path)
-        parts = [f"copied the earlier trials' files to {summary(copied)}"] if copied else []
-        parts += [f"did not copy {summary(left)} (too large, or the name is taken)"] if left else []
-        return "; ".join(parts) or None
+                large.append(path)
+        parts = {"copied the earlier trials' files to {}": copied,
+                 "the content of {} stays there, since this run has a file of that name": taken,
+                 "did not copy {}, to save space": large}
+        return "; ".join(text.format(summary(paths)) for text, paths in parts.items() if paths)
 
 
 def summary(paths: list[str]) -> str:

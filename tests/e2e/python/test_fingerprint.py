@@ -3,6 +3,7 @@
 
 import contextlib
 import datetime
+import functools
 import io
 import os
 import pathlib
@@ -209,8 +210,8 @@ class FingerprintTest(unittest.TestCase):
             self.assertNotIn("called", second := search(*version)[1])
             self.assertIn(f"another time in 'config' ({stamp})", second)
 
-    def resumable(self, setup, body, losses=(0.5, 1.5, 2.5, 3.5, 0.25)):
-        """Returns a directory, and a function that runs the script and returns its warnings."""
+    def resumable(self, setup, body, losses=(0.5, 1.5, 2.5, 3.5, 0.25), after=""):
+        """Returns a directory, and a function that runs the script and returns its messages."""
         out = pathlib.Path(tempfile.mkdtemp(dir=self.directory))
         source = (f"import time\n{setup}\ndef save(name, loss):\n out.mkdir(exist_ok=True)\n"
                   " (out / name.lower()).write_text(str(loss))\n"
@@ -221,12 +222,15 @@ class FingerprintTest(unittest.TestCase):
         def search(trials, restarts=True, below=".", **options):
             if restarts:
                 scope["f"] = cell(source)["f"]
-                scope["f"].__globals__["out"] = out / below
+            (script := scope["f"].__globals__).update(out=out / below, run=functools.partial(
+                winnow.minimize, scope["f"], UNIT, trials=trials, home=out / "lab", **options))
+            said = io.StringIO()
             with warnings.catch_warnings(record=True) as caught:
                 warnings.simplefilter("always", UserWarning)
-                with contextlib.suppress(SystemExit), contextlib.redirect_stderr(io.StringIO()):
-                    winnow.minimize(scope["f"], UNIT, trials=trials, home=out / "lab", **options)
-            return "".join(str(one.message) for one in caught)
+                with contextlib.suppress(SystemExit), contextlib.redirect_stderr(said):
+                    exec(f"run()\n{after}", script)
+            self.assertLessEqual({one.filename for one in caught}, {"<string>"})
+            return said.getvalue() + "".join(str(one.message) for one in caught)
         return out, search
 
     def test_best_model_is_backed_up(self):
@@ -255,12 +259,33 @@ class FingerprintTest(unittest.TestCase):
         self.assertIn("replaced", search(3) + search(5))
         self.assertEqual([one.read_text() for one in out.glob("lab/**/best")], ["9.5"])
 
-    def test_best_model_in_a_variable(self):
-        for setup, body in (("b, m = 9, None", "if loss < b: b, m = loss, object()"),
-                            ("b = None", "if not b or loss < b[0]: b = loss, t")):
-            search = self.resumable(setup, body)[1]
-            self.assertRegex(search(1) + search(3), "^trial 0 is still the best, but 'b")
-            self.assertEqual(search(4, check_function=False) + search(5), "")
+    def test_results_in_variables(self):
+        for setup, body, result in (
+                ("b, m = 9, None", "if loss < b: b, m = loss, loss", "m"),
+                ("m = []", "m.append(loss)", "min(m, default=None)"),
+                ("m = 9, None", "m = min(m, (loss, loss))", "m[1]"),
+                ("m = {'a': 1e999}", "m.update(a=min(m['a'], loss))", "min(m.values())"),
+                ("class C:\n def get(c): return c.kept\nm = C(); m.kept = None",
+                 "m.kept = loss", "m.get()")):
+            with self.subTest(body):
+                out, search = self.resumable(setup, body, after=f"save('final', {result})")
+                self.assertEqual(search(1) + search(1, restarts=False), "")
+                for _ in range(2):
+                    self.assertRegex(search(1), "put into 'm.* is not restored.* backup")
+                    self.assertEqual([one.read_text() for one in out.glob("lab/**/final")], ["0.5"])
+                self.assertEqual(search(2, check_function=False), "")
+
+    def test_variables_that_the_script_sets_again(self):
+        for setup, body, after in (("b = 9", "b = loss", "b = 1; str(b)"),
+                                   ("m = {}", "m.update(t)", "m.update(x=1); str(m)"),
+                                   ("m = {'x': 0, 'y': 1}", "m.update(t)", "str(m['y'])")):
+            search = self.resumable(setup, body, after=after)[1]
+            self.assertEqual(search(1) + search(2), "")
+
+    def test_table_from_a_list(self):
+        out, search = self.resumable("m = []", "m.append(loss); save('table', m)")
+        self.assertRegex(search(2) + search(4), "^winnow: .*table' has lost content.*$")
+        self.assertEqual([one.read_text() for one in out.glob("lab/**/table")], ["[0.5, 1.5]"])
 
     def test_correct_programs_get_no_warning_or_backup(self):
         for body in ("b = min(b, loss); m += 1; save(f'{t.number}.pt', loss)",
@@ -276,7 +301,7 @@ class FingerprintTest(unittest.TestCase):
 
         def files(trials):
             stamp = f"{datetime.datetime.now():%Y%m%d-%H%M%S.%f}"
-            self.assertEqual(search(trials, below=stamp), "")
+            self.assertNotIn("replaced", search(trials, below=stamp))
             return {one.name: float(one.read_text()) for one in (out / stamp).iterdir()}
 
         self.assertEqual(files(2), {"0": 0.5, "1": 1.5, "last": 1.5})
