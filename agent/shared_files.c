@@ -8,6 +8,7 @@
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
 #include "agent/helper/writes.h"
+#include "agent/prepare/code_use.h"
 #include "base/shell_word.h"
 #include "base/sys/fsx.h"
 #include "core/spec/project_path.h"
@@ -113,7 +114,9 @@ void shared_files_read(const struct trial *trial,
         prepared->project.fd >= 0 ? prepared->left_out.directory : prepared->root;
     if (!is_as_by_hand(trial) && writes->scanned.is_scan && shared != NULL) {
         AUTO_FREE char *dir = real_or_same(shared);
-        write_scan_run(writes, dir);
+        AUTO_FREE char *times =
+            optuna_sweep_path(trial->sweep->spec, OPTUNA_CALLBACK_TIMES);
+        write_scan_run(writes, dir, times);
     }
     for (size_t i = 0; trial->watched && i < manifest->files.len
                        && !atomic_load(&trial->agent->hurry);

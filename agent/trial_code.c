@@ -292,19 +292,9 @@ void code_watches_fini(code_watches *watches)
     vec_destroy_all(watches, watch_destroy);
 }
 
-/* Empty for other sweeps. */
-static char *optuna_path(const struct sweep_spec *spec, const char *name)
-{
-    if (!spec->of_optuna || spec->command == NULL) {
-        return mem_strdup("");
-    }
-    const char *dir = command_word(spec->command, command_words_len(spec->command) - 1);
-    return fsx_path_join(dir, name);
-}
-
 static bool uses_stored_inputs(const struct trial *trial)
 {
-    AUTO_FREE char *mark = optuna_path(trial->sweep->spec, OPTUNA_CURRENT_MARK);
+    AUTO_FREE char *mark = optuna_sweep_path(trial->sweep->spec, OPTUNA_CURRENT_MARK);
     return mark[0] != '\0' && run_of_number(trial->key.trial).run > 1
            && !fsx_exists(mark);
 }
@@ -315,7 +305,8 @@ static struct code_watch *watch_for(const struct trial *trial)
 {
     code_watches *watches = &trial->agent->code_watches;
     bool is_in_place = trial->project == NULL;
-    AUTO_FREE char *input_list = optuna_path(trial->sweep->spec, OPTUNA_INPUT_LIST);
+    AUTO_FREE char *input_list =
+        optuna_sweep_path(trial->sweep->spec, OPTUNA_INPUT_LIST);
     bool uses_stored = uses_stored_inputs(trial);
     for (size_t i = watches->len; i-- > 0;) {
         struct code_watch *watch = watches->ptr[i];

@@ -4,6 +4,9 @@
 
 #include "agent/process/directories.h"
 #include "base/glob.h"
+#include "base/num.h"
+#include "base/sys/fsx.h"
+#include "base/times.h"
 #include "core/ids.h"
 #include "package/rules/file_rules.h"
 
@@ -14,6 +17,8 @@
 #define ENTRIES_MAX    4096
 #define SIBLINGS_MAX   256
 #define FILES_MAX      512
+
+#define CALLBACK_BYTES_MAX (1 << 20)
 
 /* Users edit sources during a sweep. Checkpoint directories are named after their
  * sweep, and each trial has its own below. */
@@ -29,7 +34,32 @@ static bool may_collide(const char *name)
            && !glob_match_any("*.md *.yaml *.yml", text_base_name(name));
 }
 
-void write_scan_run(struct trial_writes *writes, const char *path)
+/* Reads the times after the file's, because a callback may start at any moment. Uses
+ * the time of the last status change, which copying and renaming set too. */
+static bool was_written_by_callback(const char *path, const char *callback_times)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CALLBACK_BYTES_MAX);
+    struct stat status;
+    if (callback_times[0] == '\0' || stat(path, &status) != 0
+        || fsx_read_file(callback_times, &text, NULL) != ERR_OK) {
+        return false;
+    }
+    int64_t changed = status.st_ctim.tv_sec * 1000 + status.st_ctim.tv_nsec / NS_PER_MS;
+    bool is_within = false;
+    struct str rest = strbuf_str(&text);
+    for (struct str line; str_split_next(&rest, '\n', &line);) {
+        int64_t event = 0;
+        if (num_parse_i64(line, &event) == ERR_OK && -changed < event
+            && event <= changed) {
+            is_within = event > 0;
+        }
+    }
+    return is_within;
+}
+
+void write_scan_run(struct trial_writes *writes,
+                    const char *path,
+                    const char *callback_times)
 {
     CLEANUP(trial_manifest_fini) struct trial_manifest all = { .workdir = NULL };
     manifest_add_tree(&all, (struct file_search){ PLACE_PROJECT, FILE_REPLACED, path,
@@ -39,7 +69,8 @@ void write_scan_run(struct trial_writes *writes, const char *path)
     for (size_t i = 0;
          i < all.files.len && map_str_len(&writes->scanned.by_name) < FILES_MAX; i++) {
         const struct trial_file *file = all.files.ptr[i];
-        if (!file->is_link && may_collide(file->name)) {
+        if (!file->is_link && may_collide(file->name)
+            && !was_written_by_callback(file->path, callback_times)) {
             file_versions_add(&writes->scanned, file->path, file->path);
         }
     }

@@ -183,3 +183,12 @@ void code_use_fini(struct code_use *use)
     map_u64_fini(&use->names);
     map_u64_fini(&use->sweeps);
 }
+
+char *optuna_sweep_path(const struct sweep_spec *spec, const char *name)
+{
+    if (!spec->of_optuna || spec->command == NULL) {
+        return mem_strdup("");
+    }
+    const char *dir = command_word(spec->command, command_words_len(spec->command) - 1);
+    return fsx_path_join(dir, name);
+}

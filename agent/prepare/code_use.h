@@ -8,6 +8,7 @@
 
 #include "agent/prepare/code_files.h"
 #include "base/json.h"
+#include "core/spec/sweep_spec.h"
 #include "package/package.h"
 
 /* In the directory that ends the command of an Optuna sweep. For each path that the
@@ -18,6 +19,12 @@
 #define OPTUNA_INPUT_LIST "inputs.json"
 /* Reruns of trials get the loaded texts, unless that directory has this file. */
 #define OPTUNA_CURRENT_MARK "current"
+/* Has a line with the Unix time in milliseconds whenever the script's callbacks start,
+ * and with its negative when they end. */
+#define OPTUNA_CALLBACK_TIMES "callback-times"
+
+/* Of a file in that directory. Empty for other sweeps. */
+char *optuna_sweep_path(const struct sweep_spec *spec, const char *name);
 
 /* Starts zeroed. The maps are sets of hashes. */
 struct code_use {

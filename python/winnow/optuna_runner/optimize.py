@@ -558,7 +558,8 @@ class OptimizeCall:
             self._warnings.warn("constraint", ["set_constraint"], reference)
         if self._callbacks and self.error is None:
             with self._warnings.watching_callbacks(self._place is Place.DRIVER, reference):
-                self._call_back(trial)
+                with files.timing_callbacks():
+                    self._call_back(trial)
         if self._is_in_memory or self._place is not Place.DRIVER:
             self._share_attrs(files)
         if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential:

@@ -18,6 +18,7 @@ import contextlib
 import fcntl
 import glob
 import hashlib
+import io
 import json
 import os
 import pickle
@@ -26,12 +27,14 @@ import time
 from collections.abc import Iterator
 from typing import IO, Any
 
+from winnow._data_files import file_time
 from winnow._inspection import module_files
 from winnow.optuna_runner import lock
 from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
 STARTED_BYTES_READ = 1 << 16
+CALLBACK_TIMES = "callback-times"  # Its format is in agent/prepare/code_use.h.
 DRIVER_POLL_S = 0.005
 STOP_WAIT_S = 5.0
 # The system attribute with a trial's name in winnow, SWEEP/NUMBER.
@@ -277,13 +280,23 @@ class SweepDirectory:
     @contextlib.contextmanager
     def handling_callbacks(self) -> Iterator[None]:
         """Makes each trial wait until this process has handled those that ended before it."""
-        for name in self._unhandled():
+        for name in *self._unhandled(), CALLBACK_TIMES:
             self.unmark(name)
         self._set_number("driver", os.getpid())
         try:
             yield
         finally:
             self.unmark("driver")
+
+    @contextlib.contextmanager
+    def timing_callbacks(self) -> Iterator[None]:
+        """Otherwise an agent would take the files that they write for those of running trials."""
+        with io.FileIO(self.path(CALLBACK_TIMES), "a") as file:
+            file.write(b"%d\n" % (1000 * file_time()))
+            try:
+                yield
+            finally:
+                file.write(b"-%d\n" % (1000 * time.time()))
 
     def _unhandled(self) -> list[str]:
         return [name for name in os.listdir(self.directory) if name.startswith("unhandled-")]

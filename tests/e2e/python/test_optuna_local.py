@@ -213,6 +213,21 @@ def each_overwritten_file_is_named(lab):
           [1, 1], errors)
 
 
+def only_the_files_of_trials_collide(lab):
+    for name, count in ("{trial.number}", 0), ("last", 1):
+        errors = run(lab, f"""
+            def objective(trial):
+                time.sleep(0.05 * trial.number)
+                os.system(f"echo {{trial.number}} >{name}.pt")
+                time.sleep(0.1)
+                return trial.suggest_float("x", 0, 1)
+            def save(study, trial): os.system(f"echo model {{trial.number}} >best.pkl")
+            optuna.create_study().optimize(objective, n_trials=8, callbacks=[save])
+        """, slots=2).err
+        equal([errors.count(text) for text in ("best.pkl", "'last.pt' was overwritten")],
+              [0, count], errors)
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -220,4 +235,5 @@ else:
          crashes_are_survived, workers_last,
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
-         optuna_runner.pruning, optuna_runner.interrupt, each_overwritten_file_is_named)
+         optuna_runner.pruning, optuna_runner.interrupt, each_overwritten_file_is_named,
+         only_the_files_of_trials_collide)
