@@ -3,9 +3,12 @@
 or `rows = []`. A new process does not have what the earlier trials put there."""
 from __future__ import annotations
 
+import argparse
 import dis
+import pathlib
 import re
 import sys
+import traceback
 import types
 from collections.abc import Iterator, Mapping
 from typing import Any
@@ -50,19 +53,21 @@ def _nested(code: types.CodeType) -> Iterator[types.CodeType]:
             yield from _nested(one)
 
 
+def _callers() -> list[types.FrameType]:
+    return [frame for frame, _ in traceback.walk_stack(sys._getframe())
+            if is_users(frame.f_code.co_filename)]
+
+
 def _later_code(used: Dependencies) -> Iterator[Instructions]:
     """The rest of the callers, and their functions that the trials do not call."""
     codes = [one.__code__ for one in used.functions.values()]
     called = codes[:1] + [one for one in codes if one.co_name in (*used.words, "__call__")]
     skipped = {*called, *(one for code in called for one in _nested(code))}
     skipped.update(one.__code__ for name, one in used.functions.items() if "." not in name)
-    frame: types.FrameType | None = sys._getframe()
-    while frame is not None:
-        if is_users(frame.f_code.co_filename):
-            yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
-            skipped.add(frame.f_code)
-            codes += _nested(frame.f_code)
-        frame = frame.f_back
+    for frame in _callers():
+        yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
+        skipped.add(frame.f_code)
+        codes += _nested(frame.f_code)
     yield from (list(dis.get_instructions(code)) for code in set(codes) - skipped)
 
 
@@ -98,8 +103,15 @@ class CollectedResults:
         return re.fullmatch(r"[-+.e\d]+|-?inf|nan|True|False", self.initial[name]) is not None
 
     def later_strings(self) -> set[str]:
-        return {one.argval for code in _later_code(self._used) for one in code
-                if one.opname == "LOAD_CONST" and type(one.argval) is str}
+        """The constants, variables and settings that the rest of the script uses."""
+        words = {one.argval for code in _later_code(self._used) for one in code
+                 if type(one.argval) is str}
+        scopes = [scope for frame in _callers() for scope in (frame.f_globals, frame.f_locals)]
+        values = [scope[word] for scope in scopes for word in words if word in scope]
+        settings = [vars(one) if type(one) is argparse.Namespace else one for one in values]
+        values += [one.get(word) for one in settings if type(one) is dict for word in words]
+        return words | {str(one) for one in values
+                        if issubclass(type(one), (str, pathlib.PurePath))}
 
     def needed_later(self, names: list[str]) -> list[str]:
         """A notebook's next cell may need any, though a number alone is hardly a result."""

@@ -74,8 +74,8 @@ class Restart:
         if not (names := self._variables.needed_later(self._reset)):
             return
         has_objects = not all(map(self._variables.is_number, names))
-        outputs = self._files.after_trials(self._variables.later_strings()) if has_objects else []
-        backups = list(self._back_up(outputs).values())
+        files = TrialFiles(self._study, self._variables.later_strings(), [])
+        backups = list(self._back_up(files.after_trials()).values()) if has_objects else []
         remark = f". Its earlier outputs have a backup: {summary(backups)}" if backups else ""
         _notify(f"{_not_restored(names)}; the script can take results from the best trial or "
                 f"study.trials{remark}")
