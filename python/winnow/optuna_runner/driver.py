@@ -23,6 +23,7 @@ from winnow.optuna_runner import agent, seeds
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
+from winnow.optuna_runner.original_studies import OriginalStudies
 from winnow.optuna_runner.read_hooks import observe_reads
 from winnow.optuna_runner.resumed_files import ResumedFiles
 from winnow.optuna_runner.resumed_studies import ResumedStudies
@@ -75,6 +76,7 @@ class Driver:
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.open_files = OpenFiles()
         self.resumed_files = ResumedFiles(self.run, self.open_files)
+        self.originals = OriginalStudies()
         self.loaded = LoadedFiles(options.directory, argv[0], source)
         self.inputs: dict[str, SweepInputs] = {}  # By the sweep's name.
         self.on_abandon: Callable[[], None] = lambda: None  # Of the last interrupted call.

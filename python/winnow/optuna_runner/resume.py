@@ -47,6 +47,7 @@ class CallRecord:
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
+        self.stored["study"] = driver.originals.address(study, self.stored.get("study"))
         self.named_files = named_files(variables.dependencies(arguments["func"]).strings())
         self._data = DataFiles(self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
@@ -106,6 +107,7 @@ class CallRecord:
                       if not name[0].isdigit() or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return
+        self._driver.originals.has_earlier_names = True
         for name, text in renewed.items():
             old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
             self._new_names.append(NewTime(name, old, new))
@@ -254,6 +256,7 @@ class CallRecord:
         self.stored.pop("aborted", None)
 
     def finish(self) -> None:
+        self._driver.originals.update(self._study)
         self.stored["done"] = True
         self.stored.setdefault("end", file_time())
         self._run.save()

@@ -326,6 +326,26 @@ def a_link_that_another_run_has_moved_stops_it(lab):
     equal(lab.lines("work/first/log") + lab.lines("work/other/log"), ["0", "1", "other"])
 
 
+def a_timestamped_study_gets_all_trials(lab):
+    journal = ("optuna.storages.JournalStorage(optuna.storages.JournalFileStorage("
+               "out + '/journal'))")
+    for number, where in enumerate(("study_name='s', storage=f'sqlite:///{out}/db'",
+                                    "study_name=out, storage='sqlite:///db'",
+                                    f"study_name='s', storage={journal}")):
+        write(lab, f"""
+            os.mkdir(out := str(time.time()))
+            def objective(trial):
+                note(out + "/log", trial.number)
+                if trial.number in (1, 4): interrupt(f"once{number}-{{trial.number}}", 9)
+                return trial.number
+            study = optuna.create_study({where})
+            for _ in range(2): study.optimize(objective, n_trials=3)
+            print([one.value for one in optuna.load_study({where}).trials])
+        """)
+        outputs = [tune(lab, status=status)[1] for status in (-9, -9, 0)]
+        equal(outputs[-1], "[0.0, 1.0, 2.0, 3.0, 4.0, 5.0]\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -337,4 +357,4 @@ else:
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
          the_config_of_another_run_stops_it, the_final_step_gets_its_own_config,
-         a_link_that_another_run_has_moved_stops_it)
+         a_link_that_another_run_has_moved_stops_it, a_timestamped_study_gets_all_trials)
