@@ -7,6 +7,7 @@ import contextlib
 import fnmatch
 import glob
 import os
+import pathlib
 import time
 from collections.abc import Iterable, Mapping
 
@@ -14,6 +15,7 @@ from winnow._run_times import GAP, PROCESS_START, STARTED, split_times
 from winnow._walk import walk
 from winnow.optuna_runner.script import CannotResume, notify
 from winnow.optuna_runner.script_files import installed_files
+from winnow.optuna_runner.timestamps import TEXT_MAX
 
 
 def _is_new_link(entry: os.DirEntry[str]) -> bool:
@@ -27,6 +29,20 @@ def find(home: str) -> list[str]:
     return [entry.path for entry in walk(".", home) if _is_new_link(entry)]
 
 
+def named(texts: Iterable[str]) -> list[str]:
+    """The links on the paths in these texts, whoever made them."""
+    paths = [pathlib.PurePath(text) for text in texts if len(text) < TEXT_MAX]
+    return [os.path.abspath(one) for path in paths for one in (path, *path.parents)
+            if os.path.islink(one) and os.path.isdir(one)]
+
+
+def with_outputs(earlier: Mapping[str, str], since: float) -> dict[str, str]:
+    """Those whose directories got new files. A link to data may well lead to a copy by now."""
+    return {link: old for link, old in earlier.items()
+            if os.path.isdir(path := os.path.join(os.path.dirname(link), old))
+            and os.path.getmtime(path) >= since}
+
+
 def targets(links: Iterable[str]) -> dict[str, str]:
     return {link: os.readlink(link) for link in links if os.path.islink(link)}
 
@@ -37,12 +53,16 @@ def _has_only_new_time(link: str, old: str, new: str) -> bool:
             and fnmatch.fnmatch(old, glob.escape(rest).replace(GAP, "*")))
 
 
+def _leads_to(link: str, target: str) -> bool:
+    return os.path.realpath(os.path.join(os.path.dirname(link), target)) == os.path.realpath(link)
+
+
 def check_moved(earlier: Mapping[str, str], start: float, end: float, texts: list[str]) -> None:
     """Trials must not follow a link that something else has moved between these times. `texts`
     are where the objective may find its name."""
     for link, new in targets(earlier).items():
         old = os.path.join(os.path.dirname(link), earlier[link])
-        is_moved = os.path.isdir(old) and os.path.realpath(old) != os.path.realpath(link)
+        is_moved = os.path.isdir(old) and not _leads_to(link, old)
         if is_moved and start < os.lstat(link).st_mtime < end and any(
                 os.path.basename(link) in text for text in texts):
             raise CannotResume(f"'{os.path.relpath(link)}' now leads to '{new}'; point it at "
@@ -53,7 +73,7 @@ def restore(earlier: Mapping[str, str]) -> None:
     """After a setup whose subprocesses may have changed them."""
     for link, new in targets(earlier).items():
         name, old = os.path.relpath(link), earlier[link]
-        if new == old:
+        if _leads_to(link, old):
             continue
         if _has_only_new_time(link, old, new) and installed_files().restore_link(link, old):
             notify(f"'{name}' keeps its target from the interrupted run, '{old}'")

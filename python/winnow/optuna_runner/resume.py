@@ -86,6 +86,7 @@ class CallRecord:
         self._driver.abandon_sweeps()
         made = calls[0].get("links", {}) if calls else links.find(self._driver.options.home)
         added = {**self._identity(), "done": False, "sweeps": [], "links": links.targets(made),
+                 "named_links": links.targets(links.named(self._used.strings())),
                  "stamps": {name: str(one.get()) for name, one in self._stamps.items()},
                  "configs": timestamped(self._driver.loaded.text_paths()),
                  "trials_before": len(all_trials(self._study)),
@@ -173,7 +174,8 @@ class CallRecord:
                                f"{unhandled[0]['index']}, or in its callbacks")
         if not earlier["done"]:
             self._driver.resumed_files.check_generated(earlier.get("data", {}))
-            links.check_moved(earlier.get("links", {}), modified_time(path) or 0,
+            named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0))
+            links.check_moved({**named, **earlier.get("links", {})}, modified_time(path) or 0,
                               self._driver.resumed_files.started,
                               [*self._used.strings(), *_input_texts(earlier)])
         self._snapshot.restore(path, progress["variables"])

@@ -326,6 +326,13 @@ def a_link_that_another_run_has_moved_stops_it(lab):
     equal(lab.lines("work/first/log") + lab.lines("work/other/log"), ["0", "1", "other"])
 
 
+def so_does_a_link_from_before_the_first_run(lab):
+    os.makedirs(lab.path("work", "first"))
+    os.symlink("first", link := lab.path("work", "latest"))
+    os.utime(link, (1, 1), follow_symlinks=False)
+    a_link_that_another_run_has_moved_stops_it(lab)
+
+
 def a_timestamped_study_gets_all_trials(lab):
     journal = ("optuna.storages.JournalStorage(optuna.storages.JournalFileStorage("
                "out + '/journal'))")
@@ -357,4 +364,5 @@ else:
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
          the_config_of_another_run_stops_it, the_final_step_gets_its_own_config,
-         a_link_that_another_run_has_moved_stops_it, a_timestamped_study_gets_all_trials)
+         a_link_that_another_run_has_moved_stops_it, a_timestamped_study_gets_all_trials,
+         so_does_a_link_from_before_the_first_run)
