@@ -24,7 +24,7 @@ VARIABLES_TAG = "python.changed_variables"  # With their initial values.
 OUTPUTS_TAG = "python.first_outputs"  # With their sizes.
 SHOWN_MAX = 5
 
-# The function's variables after the last call in this process, by the study's id.
+# The function's variables after its last trial in this process, by the study's id.
 _last_values: dict[str, dict[str, str]] = {}
 
 
@@ -117,7 +117,8 @@ class Restart:
         return tags
 
     def end(self) -> None:
-        _last_values[self._study._info["id"]] = current_values(self._used)
+        if self._results:
+            _last_values[self._study._info["id"]] = current_values(self._used)
         self._check_tables()
         if self._best is not None and (message := self._best.check_files()):
             warn(message)

@@ -121,7 +121,8 @@ class TrialFiles:
     def after_trials(self) -> list[str]:
         """The script's own outputs, the oldest first. The strings may end their paths."""
         end = max((row["end_time"] / 1000 for row in self._trials), default=0)
-        endings = tuple(name for name in map(os.path.basename, self._strings) if "." in name)
+        names = [os.path.basename(text) for text in self._strings]
+        endings = tuple(name for name in names if "." in name)
         return [path for path, when in reversed(self._files.items())
                 if when > end - FILE_CLOCK_LAG_MS / 1000 and not path.endswith(MODULE_ENDINGS)
                 and (when < end + SAVING_S or path.endswith(endings))]
