@@ -23,7 +23,6 @@ from winnow.optuna_runner import agent, seeds
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
-from winnow.optuna_runner.original_studies import OriginalStudies
 from winnow.optuna_runner.read_hooks import observe_reads
 from winnow.optuna_runner.resumed_files import ResumedFiles
 from winnow.optuna_runner.resumed_studies import ResumedStudies
@@ -33,6 +32,7 @@ from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refuse
 from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.snapshot import UNPICKLABLE
 from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
+from winnow.optuna_runner.study_names import StudyNames
 from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
 
@@ -76,7 +76,6 @@ class Driver:
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.open_files = OpenFiles()
         self.resumed_files = ResumedFiles(self.run, self.open_files)
-        self.originals = OriginalStudies()
         self.loaded = LoadedFiles(options.directory, argv[0], source)
         self.inputs: dict[str, SweepInputs] = {}  # By the sweep's name.
         self.on_abandon: Callable[[], None] = lambda: None  # Of the last interrupted call.
@@ -165,6 +164,8 @@ class Driver:
                    "trials are kept; if that affects their results, use --new")
         self._studies = ResumedStudies(
             self.run, lambda: self.resumed_files.is_active and self.active is None)
+        self.study_names = StudyNames(
+            self.run, lambda: self.next_call if self.active is None else None, self.is_exact)
 
     def snapshot(self, study: Any, codec: Codec) -> dict[str, Any]:
         trials = [codec.pack_trial(trial) for trial in all_trials(study)]
@@ -181,6 +182,8 @@ class Driver:
     def _recording(self, name: str, original: Any) -> Any:
         @functools.wraps(original)
         def record(*args: Any, **kwargs: Any) -> Any:
+            if isinstance(kwargs.get("study_name"), str):
+                kwargs["study_name"] = self.study_names.original(kwargs["study_name"])
             if self._depth or self.active is not None or os.getpid() != self._pid:
                 return original(*args, **kwargs)
             codec = Codec()
@@ -267,6 +270,8 @@ class Driver:
         record_sampler_arguments(optuna)
         self.resumed_files.exempt_journals(optuna)
         self._studies.hide_later_trials(optuna)
+        self._studies.keep_timestamped_attrs(optuna)
+        self.study_names.patch(optuna)
         for name in STORAGE_FUNCTIONS:
             replace_function(optuna, name, functools.partial(self._recording, name))
 

@@ -47,7 +47,6 @@ class CallRecord:
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
-        self.stored["study"] = driver.originals.address(study, self.stored.get("study"))
         self.named_files = named_files(variables.dependencies(arguments["func"]).strings())
         self._data = DataFiles(self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
@@ -105,10 +104,10 @@ class CallRecord:
         renewed = timestamps.renewed(earlier, self._stamps)
         texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
         used = sorted(name for name in renewed
-                      if not name[0].isdigit() or any(earlier[name] in text for text in texts))
+                      if self._driver.study_names.has_replaced or not name[0].isdigit()
+                      or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return
-        self._driver.originals.has_earlier_names = True
         for name, text in renewed.items():
             old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
             self._new_names.append(NewTime(name, old, new))
@@ -258,7 +257,6 @@ class CallRecord:
         self.stored.pop("aborted", None)
 
     def finish(self) -> None:
-        self._driver.originals.update(self._study)
         self.stored["done"] = True
         self.stored.setdefault("end", file_time())
         self._run.save()

@@ -5,10 +5,12 @@ from __future__ import annotations
 
 import functools
 import math
+import time
 import weakref
 from collections.abc import Callable
 from typing import Any
 
+from winnow._run_times import STARTED, split_times
 from winnow.optuna_runner.state import ADDED, ORIGIN, Run, all_trials
 
 
@@ -67,6 +69,20 @@ class ResumedStudies:
                     else trial.system_attrs.get(ORIGIN, "").partition("/")[0] in later):
                 return int(trial.number)
         return math.inf
+
+    def keep_timestamped_attrs(self, optuna: Any) -> None:
+        """Such as the directory of the models, which the setup has named anew."""
+        set_user_attr = optuna.Study.set_user_attr
+
+        @functools.wraps(set_user_attr)
+        def set_unless_renewed(study: Any, key: str, value: Any) -> None:
+            is_repeated = study in self._reopened and self._is_catching_up()
+            if not (is_repeated and key in study.user_attrs
+                    and split_times(str(value), STARTED, int(time.time()))[1]):
+                set_user_attr(study, key, value)
+
+        if self._is_catching_up():
+            optuna.Study.set_user_attr = set_unless_renewed
 
     def hide_later_trials(self, optuna: Any) -> None:
         get_trials, best_trial = optuna.Study.get_trials, optuna.Study.best_trial

@@ -32,25 +32,6 @@ def next_trial_id(storage: Any) -> int:
                    default=-1)
 
 
-def update_trial(storage: Any, trial_id: int, trial: Any) -> None:
-    """Can be repeated after a crash, because the state is set last."""
-    stored = storage.get_trial(trial_id)
-    if stored.state == TrialState.WAITING:
-        storage.set_trial_state_values(trial_id, TrialState.RUNNING)
-    for name, distribution in trial.distributions.items():
-        if name not in stored.params:
-            value = distribution.to_internal_repr(trial.params[name])
-            storage.set_trial_param(trial_id, name, value, distribution)
-    for step, value in trial.intermediate_values.items():
-        storage.set_trial_intermediate_value(trial_id, step, value)
-    for key, value in trial.user_attrs.items():
-        storage.set_trial_user_attr(trial_id, key, value)
-    for key, value in trial.system_attrs.items():
-        storage.set_trial_system_attr(trial_id, key, value)
-    if trial.state.is_finished():
-        storage.set_trial_state_values(trial_id, trial.state, trial.values)
-
-
 class StudyWriter:
     """Scripts name files after `trial.number`, so the study must have the number that the
     objective saw. If a trial ends before earlier ones, those are added as running."""
@@ -88,6 +69,26 @@ class StudyWriter:
         trial.system_attrs[ORIGIN] = f"{self._prefix}{index}"
         self._ids[index] = self._storage.create_new_trial(self._study_id, template_trial=trial)
 
+    def _update(self, index: int, trial: Any) -> None:
+        """Can be repeated after a crash, because the state is set last."""
+        storage, trial_id = self._storage, self._ids[index]
+        storage.set_trial_system_attr(trial_id, ORIGIN, f"{self._prefix}{index}")
+        stored = storage.get_trial(trial_id)
+        if stored.state == TrialState.WAITING:
+            storage.set_trial_state_values(trial_id, TrialState.RUNNING)
+        for name, distribution in trial.distributions.items():
+            if name not in stored.params:
+                value = distribution.to_internal_repr(trial.params[name])
+                storage.set_trial_param(trial_id, name, value, distribution)
+        for step, value in trial.intermediate_values.items():
+            storage.set_trial_intermediate_value(trial_id, step, value)
+        for key, value in trial.user_attrs.items():
+            storage.set_trial_user_attr(trial_id, key, value)
+        for key, value in trial.system_attrs.items():
+            storage.set_trial_system_attr(trial_id, key, value)
+        if trial.state.is_finished():
+            storage.set_trial_state_values(trial_id, trial.state, trial.values)
+
     def write(self, index: int, trial: Any) -> int:
         """The trial may be running. Returns its id."""
         missing = [other for other in range(self._next_index, index) if other not in self._ids]
@@ -96,8 +97,7 @@ class StudyWriter:
             self._create(other, blank_trial(TrialState.RUNNING, times.get(other)))
         self._next_index = max(self._next_index, index + 1)
         if index in self._ids:
-            self._storage.set_trial_system_attr(self._ids[index], ORIGIN, f"{self._prefix}{index}")
-            update_trial(self._storage, self._ids[index], trial)
+            self._update(index, trial)
         else:
             self._create(index, trial)
         return self._ids[index]

@@ -346,7 +346,10 @@ def a_timestamped_study_gets_all_trials(lab):
                 if trial.number in (1, 4): interrupt(f"once{number}-{{trial.number}}", 9)
                 return trial.number
             study = optuna.create_study({where})
+            study.set_user_attr("out", out)
             for _ in range(2): study.optimize(objective, n_trials=3)
+            assert study.study_name in ("s", out) and study.user_attrs["out"] == out
+            assert len(optuna.get_all_study_summaries(study._storage)) == 1
             print([one.value for one in optuna.load_study({where}).trials])
         """)
         outputs = [tune(lab, status=status)[1] for status in (-9, -9, 0)]
