@@ -18,29 +18,28 @@ from winnow.optuna_runner.script_files import installed_files
 from winnow.optuna_runner.timestamps import TEXT_MAX
 
 
-def _is_new_link(entry: os.DirEntry[str]) -> bool:
+def find(home: str, strings: set[str]) -> tuple[list[str], list[str]]:
+    """The links to directories that were made since the script started, and those that the
+    objective's strings may name."""
+    found = [one.path for one in walk(".", home) if one.is_symlink() and os.path.isdir(one)]
+    paths = [pathlib.PurePath(text) for text in strings if len(text) < TEXT_MAX]
+    parts = {part for path in paths for part in path.parts}
+    named = [os.path.abspath(one) for path in paths for one in (path, *path.parents)]
+    return ([link for link in found if _link_time(link) >= PROCESS_START],
+            named + [link for link in found if os.path.basename(link) in parts])
+
+
+def _link_time(link: str) -> float:
     with contextlib.suppress(OSError):
-        return entry.is_symlink() and os.lstat(entry).st_mtime >= PROCESS_START and entry.is_dir()
-    return False
+        return os.lstat(link).st_mtime
+    return 0
 
 
-def find(home: str) -> list[str]:
-    """The links to directories that were made since the script started."""
-    return [entry.path for entry in walk(".", home) if _is_new_link(entry)]
-
-
-def named(texts: Iterable[str]) -> list[str]:
-    """The links on the paths in these texts, whoever made them."""
-    paths = [pathlib.PurePath(text) for text in texts if len(text) < TEXT_MAX]
-    return [os.path.abspath(one) for path in paths for one in (path, *path.parents)
-            if os.path.islink(one) and os.path.isdir(one)]
-
-
-def with_outputs(earlier: Mapping[str, str], since: float) -> dict[str, str]:
-    """Those whose directories got new files. A link to data may well lead to a copy by now."""
-    return {link: old for link, old in earlier.items()
-            if os.path.isdir(path := os.path.join(os.path.dirname(link), old))
-            and os.path.getmtime(path) >= since}
+def with_outputs(earlier: Mapping[str, str], since: float, home: str) -> dict[str, str]:
+    """The moved ones whose directories got new files. A link to data may lead to a copy by now."""
+    return {link: old for link, old in earlier.items() if not _leads_to(link, old) and any(
+        _link_time(one.path) >= since
+        for one in walk(os.path.join(os.path.dirname(link), old), home))}
 
 
 def targets(links: Iterable[str]) -> dict[str, str]:

@@ -83,9 +83,10 @@ class CallRecord:
             notify(f"the script has continued after the interruption, so sweep {name} ends with "
                    "the trials that it has. Once the script has finished, its next run starts over")
         self._driver.abandon_sweeps()
-        made = calls[0].get("links", {}) if calls else links.find(self._driver.options.home)
+        made, named = ((calls[0].get("links", {}), calls[0].get("named_links", {})) if calls
+                       else links.find(self._driver.options.home, self._used.strings()))
         added = {**self._identity(), "done": False, "sweeps": [], "links": links.targets(made),
-                 "named_links": links.targets(links.named(self._used.strings())),
+                 "named_links": links.targets(named),
                  "stamps": {name: str(one.get()) for name, one in self._stamps.items()},
                  "configs": timestamped(self._driver.loaded.text_paths()),
                  "trials_before": len(all_trials(self._study)),
@@ -173,7 +174,8 @@ class CallRecord:
                                f"{unhandled[0]['index']}, or in its callbacks")
         if not earlier["done"]:
             self._driver.resumed_files.check_generated(earlier.get("data", {}))
-            named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0))
+            named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0),
+                                       self._driver.options.home)
             links.check_moved({**named, **earlier.get("links", {})}, modified_time(path) or 0,
                               self._driver.resumed_files.started,
                               [*self._used.strings(), *_input_texts(earlier)])
