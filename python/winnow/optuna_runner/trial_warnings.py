@@ -86,7 +86,9 @@ class TrialWarnings:
         """For trials that run concurrently."""
         for kind, key in ("shared", "read_back"), ("overwritten", "written"):
             paths, used = result.get(key, []), self._used_files[kind]
-            self.warn(kind, [os.path.relpath(path) for path in paths if path in used], reference)
+            known = self._used_files["shared"] if kind == "overwritten" else ()
+            self.warn(kind, [os.path.relpath(path) for path in paths
+                             if path in used and path not in known], reference)
             used.update(paths)
 
     def _digests(self) -> dict[str, str]:
