@@ -4,22 +4,35 @@ or `rows = []`. A new process does not have what the earlier trials put there.""
 from __future__ import annotations
 
 import argparse
+import collections
 import dis
 import pathlib
 import re
 import sys
 import traceback
 import types
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
-from winnow._dependencies import MISSING, Dependencies, Instructions, instructions
+from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
 from winnow._fingerprint import PARTS_MAX, is_users
 from winnow._inspection import guarded
 
 # Scripts need these only to add to a variable, or to set it again.
 _WRITING_METHODS = "append", "extend", "add", "update", "clear"
-_SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR"
+_SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR", "FAST", "CHECK", "BORROW"
+
+
+def _is_empty(value: Any) -> bool:
+    """Also a table without rows, and an array that starts with zeros."""
+    kind = type(value)
+    if kind is dict and len(value) <= PARTS_MAX:
+        return all(type(column) is list and not column for column in value.values())
+    if issubclass(kind, (list, dict, set, str, collections.deque)):
+        return not value
+    if kind.__name__ == "ndarray":
+        return not value.flat[:PARTS_MAX].any()
+    return kind.__name__ in ("DataFrame", "Series") and value.shape[0] == 0
 
 
 def _describe(value: Any) -> str:
@@ -32,7 +45,7 @@ def _describe(value: Any) -> str:
         return f"({' '.join(map(_describe, value))})"
     if issubclass(kind, (int, float, type(None))):
         return repr(value)
-    if issubclass(kind, (list, dict, set, str)) and not value:
+    if _is_empty(value):
         return f"empty {kind.__name__}"
     return f"{kind.__name__} at {id(value)}"
 
@@ -58,6 +71,10 @@ def _callers() -> list[types.FrameType]:
             if is_users(frame.f_code.co_filename)]
 
 
+def _scopes() -> list[Mapping[str, Any]]:
+    return [scope for frame in _callers() for scope in (frame.f_globals, frame.f_locals)]
+
+
 def _later_code(used: Dependencies) -> Iterator[Instructions]:
     """The rest of the callers, and their functions that the trials do not call."""
     codes = [one.__code__ for one in used.functions.values()]
@@ -68,17 +85,25 @@ def _later_code(used: Dependencies) -> Iterator[Instructions]:
         yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
         skipped.add(frame.f_code)
         codes += _nested(frame.f_code)
-    yield from (list(dis.get_instructions(code)) for code in set(codes) - skipped)
+    for code in set(codes) - skipped:  # Their local variables are others.
+        yield [one._replace(argval=None) if "FAST" in one.opname else one
+               for one in dis.get_instructions(code)]
 
 
-def _uses(name: str, code: Instructions) -> Iterator[bool]:
-    """For each mention of the variable, whether it needs the content."""
+def _uses(name: str, code: Instructions, setters: Container[str] = (),
+          counts_dict: bool = False) -> Iterator[bool]:
+    """For each mention of the variable, whether it needs the content. The functions in `setters`
+    assign it. `counts_dict`: of an entry, uses of its whole dict count too."""
     variable, _, key = re.sub(r"]$| \(\d+\)$| in \w+$", "", name).partition("[")
     for before, one, after, last in zip(code[-1:] + code, code, code[1:], code[2:] + code[-1:]):
-        if one.argval != variable.rpartition(".")[2] or not one.opname.endswith(_SCOPES):
+        if not one.opname.endswith(_SCOPES):
             continue
-        if not key or after.argval == key:
-            yield (one.opname.startswith("LOAD") and after.argval not in _WRITING_METHODS
+        if one.argval in setters:
+            yield False
+        names = one.argval if type(one.argval) is tuple else (one.argval,)  # One may load two.
+        has_key = not key or after.argval == key or (counts_dict and not is_subscript(last))
+        if variable.rpartition(".")[2] in names and has_key:
+            yield ("LOAD" in one.opname and after.argval not in _WRITING_METHODS
                    and last.opname != "STORE_SUBSCR" and before.argval != "len")
 
 
@@ -106,22 +131,40 @@ class CollectedResults:
         """The constants, variables and settings that the rest of the script uses."""
         words = {one.argval for code in _later_code(self._used) for one in code
                  if type(one.argval) is str}
-        scopes = [scope for frame in _callers() for scope in (frame.f_globals, frame.f_locals)]
-        values = [scope[word] for scope in scopes for word in words if word in scope]
+        values = [scope[word] for scope in _scopes() for word in words if word in scope]
         settings = [vars(one) if type(one) is argparse.Namespace else one for one in values]
         values += [one.get(word) for one in settings if type(one) is dict for word in words]
         return words | {str(one) for one in values
                         if issubclass(type(one), (str, pathlib.PurePath))}
 
+    def _aliases(self, name: str) -> set[str]:
+        """The script may have passed its collection to `partial`, or to a factory."""
+        base, bracket, key = name.partition("[")
+        value = self._used.values.get(base)
+        if value is None and name in self._used.locations and key:
+            value = self._used.locations[name].holder
+        if value is None or issubclass(type(value), (int, float, str, tuple)):
+            return set()
+        return {f"{alias}{bracket}{key}" for scope in _scopes()
+                for alias, one in list(scope.items()) if one is value}
+
+    def _is_read(self, name: str, later: list[Instructions]) -> bool:
+        """A final training may set it first."""
+        setters = {function.__name__ for function in list(self._used.functions.values())[1:]
+                   for one in instructions(function.__code__)[0]
+                   if one.opname in ("STORE_ATTR", "STORE_GLOBAL")
+                   and one.argval == name.rpartition(".")[2]}
+        # A dict in which only ordinary numbers change is a config.
+        counts_dict = not self.is_number(name) or self.initial[name].endswith("inf")
+        return any(next(_uses(alias, code, setters, counts_dict), False)
+                   for alias in {name, *self._aliases(name)} for code in later)
+
     def needed_later(self, names: list[str]) -> list[str]:
         """A notebook's next cell may need any, though a number alone is hardly a result."""
         later = list(_later_code(self._used)) if names else []
         is_interactive = hasattr(sys, "ps1")
-        # A dict with a best score is a result, whereas one with parameters is a config.
-        dicts = {name.partition("[")[0] for name in names if self.initial[name].endswith("inf")}
-        return [name for name in dict.fromkeys([*names, *sorted(dicts & self.initial.keys())])
-                if any(next(_uses(name, code), False) for code in later)
-                or (is_interactive and not self.is_number(name))]
+        return [name for name in names
+                if self._is_read(name, later) or (is_interactive and not self.is_number(name))]
 
     def lists_read_by_trials(self, names: list[str]) -> list[str]:
         return [name for name in names if self.initial[name].startswith("empty") and any(

@@ -41,12 +41,12 @@ class Location:
     """A variable in a dict, a closure's cell or a frame, or an attribute of any other object."""
 
     def __init__(self, holder: Any, key: str = "cell_contents") -> None:
-        self._holder = holder
+        self.holder = holder
         self._key = key
         self._is_frame = issubclass(type(holder), types.FrameType)
 
     def get(self) -> Any:
-        holder = self._holder
+        holder = self.holder
         if self._is_frame or type(holder) is dict:
             return (holder.f_locals if self._is_frame else holder).get(self._key, MISSING)
         if issubclass(type(holder), type):
@@ -54,14 +54,14 @@ class Location:
         return guarded(getattr, holder, self._key, default=MISSING)
 
     def set(self, value: Any) -> None:
-        if type(self._holder) is dict:
-            self._holder[self._key] = value
+        if type(self.holder) is dict:
+            self.holder[self._key] = value
         elif self._is_frame:
-            self._holder.f_locals[self._key] = value
+            self.holder.f_locals[self._key] = value
             if sys.version_info < (3, 13):  # Until then, f_locals is a copy.
-                ctypes.pythonapi.PyFrame_LocalsToFast(ctypes.py_object(self._holder), 0)
+                ctypes.pythonapi.PyFrame_LocalsToFast(ctypes.py_object(self.holder), 0)
         else:
-            setattr(self._holder, self._key, value)
+            setattr(self.holder, self._key, value)
 
 
 @functools.lru_cache(maxsize=4 * FUNCTIONS_MAX)
@@ -118,7 +118,7 @@ def _environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[st
                 yield name
 
 
-def _is_subscript(one: dis.Instruction) -> bool:
+def is_subscript(one: dis.Instruction) -> bool:
     return one.opname == "BINARY_SUBSCR" or (one.opname, one.argrepr) == ("BINARY_OP", "[]")
 
 
@@ -130,7 +130,7 @@ def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) ->
         key = first.argval
         if first.opname == "LOAD_ATTR" and key in fields:
             parts[f".{key}"] = fields[key]
-        elif first.opname == "LOAD_CONST" and _is_subscript(second) and (
+        elif first.opname == "LOAD_CONST" and is_subscript(second) and (
                 type(value) is dict and type(key) is str and key in value):
             parts[f"[{key}]"] = value[key]
         else:
@@ -140,9 +140,11 @@ def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) ->
 
 class Dependencies:
     """Names are the same in every process. Without `ranges`, the variables that only the arguments
-    of suggest calls use are in `suggested` instead of `values`."""
+    of suggest calls use are in `suggested` instead of `values`. A variable `self` is left out if
+    it is `skipped_self`."""
 
-    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True) -> None:
+    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True,
+                 skipped_self: Any = MISSING) -> None:
         self.values: dict[str, Any] = {}
         self.owners: dict[str, Any] = {}  # objects whose attributes are in `values`
         # Of the values that can be assigned, and of variables that do not exist yet.
@@ -153,6 +155,7 @@ class Dependencies:
         self.imports: list[str] = []  # within functions
         self.words: set[str] = set()  # the global and attribute names in the code
         self._ranges = ranges
+        self._skipped_self = skipped_self
         self._digester = Digester(is_user_file, read_data=False)
         self._names: dict[Hashable, str] = {}  # by where the variable is stored
         self._visited: dict[int, Any] = {}
@@ -199,7 +202,8 @@ class Dependencies:
 
     def _add(self, name: str, value: Any, place: Hashable, location: Location | None = None,
              depth: int = 0) -> None:
-        if place in self._names or len(self._names) >= VARIABLES_MAX:
+        if place in self._names or len(self._names) >= VARIABLES_MAX or (
+                name == "self" and value is self._skipped_self):
             return
         name = self._names[place] = _unused(name, self.values)
         if location is not None:

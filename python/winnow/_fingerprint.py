@@ -24,6 +24,7 @@ from winnow._digest import Digester, TimelessDigester, text_hash
 from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._run_times import TIMES_MAX, NewTime
+from winnow._unused_members import unused_members
 
 TAG_CHARS_MAX = 8000
 MODULES_MAX = 50
@@ -100,6 +101,7 @@ class Fingerprint:
     def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
         used = self.used = Dependencies(is_users, ranges)
         used.add_function(function)
+        self._unused = unused_members(function, used, is_users)
         for name, value in list(used.suggested.items()):
             if type(value) in (list, tuple, dict):
                 _add_choices(used, name, list(value)[:PARTS_MAX])
@@ -107,6 +109,8 @@ class Fingerprint:
                 used.add_value(name, value)
         for name, objects in choices.items():
             _add_choices(used, name, objects)
+        if self._unused and any(callable(one) for items in choices.values() for one in items):
+            self._unused = set()  # A choice may lead to them.
         self.words = used.words
         self.strings: set[str] = guarded(used.strings, default=set())
         self.name, root = guarded(_unwrap, function, default=("function", None))
@@ -197,11 +201,12 @@ class Fingerprint:
     def compare(self, tag: str, state: Set[str] = frozenset()) -> tuple[str | None, list[str]]:
         """Returns the name of the stored function if it is another one, and what has changed."""
         stored = json.loads(tag)
-        ignored = {*state, *self._earlier_times(stored)}
+        ignored = {*state, *self._unused, *self._earlier_times(stored)}
         same_python = stored["python"] == sys.implementation.cache_tag
         same_code = same_python and stored["root"] == self.root
         code = [name for name, digest in self.code.items()
-                if same_python and stored["code"].get(name, digest) != digest]
+                if same_python and stored["code"].get(name, digest) != digest
+                and name not in self._unused]
         changes = ["its code"] if same_python and not same_code else []
         changes += [f"the code of '{name}'" for name in code]
         changes += [f"the value of '{name}'" for name, digest in self.values.items()

@@ -13,9 +13,10 @@ from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
+from winnow._unused_members import unused_members
 from winnow.optuna_runner import links, sweep_file, timestamps, variables
 from winnow.optuna_runner.inputs import read_text
-from winnow.optuna_runner.script import CannotResume, Refused, notify, quoted
+from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify, quoted
 from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
 
@@ -113,6 +114,9 @@ class CallRecord:
             old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
             self._new_names.append(NewTime(name, old, new))
             self._stamps[name].set(type(self._stamps[name].get())(earlier[name]))
+            for key, value in self._study.user_attrs.items():  # Those of a study in memory.
+                if type(value) is str and text in value:
+                    self._study.set_user_attr(key, value.replace(text, earlier[name]))
         for path in sorted(self._driver.open_files.directories, reverse=True):
             if any(os.path.basename(os.path.normpath(text)) in path for text in renewed.values()):
                 with contextlib.suppress(OSError):  # It is not empty.
@@ -156,7 +160,10 @@ class CallRecord:
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
-        found = {"the code of": code, "the value of": inputs,
+        function = self._arguments["func"]
+        unused = unused_members(function, variables.dependencies(function), is_user_file)
+        found = {"the code of": [name for name in code if name not in unused],
+                 "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),
                  "the setting": self._changed_settings(earlier, now["settings"])}
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]

@@ -263,6 +263,8 @@ class FingerprintTest(unittest.TestCase):
         for setup, body, result in (
                 ("b, m = 9, None", "if loss < b: b, m = loss, loss", "m"),
                 ("m = []", "m.append(loss)", "min(m, default=None)"),
+                ("m = alias = []", "m.append(loss)", "min(alias, default=None)"),
+                ("m = {'a': []}", "m['a'].append(loss)", "sum(map(sum, m.values()))"),
                 ("m = 9, None", "m = min(m, (loss, loss))", "m[1]"),
                 ("m = {'a': 1e999}", "m.update(a=min(m['a'], loss))", "min(m.values())"),
                 ("class C:\n def get(c): return c.kept\nm = C(); m.kept = None",
@@ -281,6 +283,24 @@ class FingerprintTest(unittest.TestCase):
                                    ("m = {'x': 0, 'y': 1}", "m.update(t)", "str(m['y'])")):
             search = self.resumable(setup, body, after=after)[1]
             self.assertEqual(search(1) + search(2), "")
+
+    def test_unused_members_do_not_count(self):
+        source = ("G = {used}; H = {unused}\nclass T:\n level = {level}\n"
+                  " def __init__(self): self.rate, self.trials = {rate}, {unused}\n"
+                  " def report(self): return H + {unused}\n"
+                  " @property\n def scale(self): return self.rate * self.level\n"
+                  " def train(self, t): return t * self.scale + G + {code}\n"
+                  " def __call__(self, t): return self.train(t)\n"
+                  " def passes(self, t): return str(self)\n"
+                  " def closure(self): return lambda t: self.train(t)\nf = ")
+        same = dict.fromkeys(("used", "unused", "level", "rate", "code"), 1)
+        for function in "T().train", "T()", "T().closure()", "T().passes":
+            for name in same:
+                with self.subTest(function=function, name=name):
+                    old, new = (Fingerprint(cell(source.format(**one) + function)["f"], {}, False)
+                                for one in (same, {**same, name: 2}))
+                    self.assertEqual(bool(new.compare(old.tag(set()))[1]),
+                                     name != "unused" or function == "T().passes")
 
     def test_table_from_a_list(self):
         out, search = self.resumable("m = []", "m.append(loss); save('table', m)")
@@ -315,7 +335,7 @@ class FingerprintTest(unittest.TestCase):
         _dependencies.knows_bytecode.cache_clear()
         self.addCleanup(_dependencies.knows_bytecode.cache_clear)
         scope = cell("cfg = {'read': 1, 'unread': 1}\ndef f(t): return cfg['read']")
-        with unittest.mock.patch.object(_dependencies, "_is_subscript", lambda one: False):
+        with unittest.mock.patch.object(_dependencies, "is_subscript", lambda one: False):
             with winnow.Study(UNIT) as study:
                 for scope["cfg"]["unread"] in (2, 3):
                     study.optimize(scope["f"], n_trials=1)
