@@ -6,6 +6,7 @@ from __future__ import annotations
 import argparse
 import collections
 import dis
+import math
 import pathlib
 import re
 import sys
@@ -24,14 +25,15 @@ _SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR", "FAST", "CHECK", "BORROW"
 
 
 def _is_empty(value: Any) -> bool:
-    """Also a table without rows, and an array that starts with zeros."""
+    """Also a table without rows, and an array that starts with zeros or NaN."""
     kind = type(value)
     if kind is dict and len(value) <= PARTS_MAX:
         return all(type(column) is list and not column for column in value.values())
     if issubclass(kind, (list, dict, set, str, collections.deque)):
         return not value
     if kind.__name__ == "ndarray":
-        return not value.flat[:PARTS_MAX].any()
+        return value.dtype.kind in "fiu" and not any(
+            one and math.isfinite(one) for one in value.flat[:PARTS_MAX].tolist())
     return kind.__name__ in ("DataFrame", "Series") and value.shape[0] == 0
 
 
@@ -91,15 +93,15 @@ def _later_code(used: Dependencies) -> Iterator[Instructions]:
 
 
 def _uses(name: str, code: Instructions, setters: Container[str] = (),
-          counts_dict: bool = False) -> Iterator[bool]:
-    """For each mention of the variable, whether it needs the content. The functions in `setters`
-    assign it. `counts_dict`: of an entry, uses of its whole dict count too."""
+          counts_dict: bool = False) -> Iterator[bool | None]:
+    """For each mention of the variable, whether it needs the content. None for a call of one of
+    its `setters`. `counts_dict`: of an entry, uses of its whole dict count too."""
     variable, _, key = re.sub(r"]$| \(\d+\)$| in \w+$", "", name).partition("[")
     for before, one, after, last in zip(code[-1:] + code, code, code[1:], code[2:] + code[-1:]):
         if not one.opname.endswith(_SCOPES):
             continue
         if one.argval in setters:
-            yield False
+            yield None
         names = one.argval if type(one.argval) is tuple else (one.argval,)  # One may load two.
         has_key = not key or after.argval == key or (counts_dict and not is_subscript(last))
         if variable.rpartition(".")[2] in names and has_key:
@@ -125,7 +127,8 @@ class CollectedResults:
         return [name for name, value in changed.items() if self.initial.get(name) == value]
 
     def is_number(self, name: str) -> bool:
-        return re.fullmatch(r"[-+.e\d]+|-?inf|nan|True|False", self.initial[name]) is not None
+        """It may be a counter or a parameter, whereas infinity starts a best score."""
+        return re.fullmatch(r"[-+.e\d]+|True|False", self.initial[name]) is not None
 
     def later_strings(self) -> set[str]:
         """The constants, variables and settings that the rest of the script uses."""
@@ -148,16 +151,29 @@ class CollectedResults:
         return {f"{alias}{bracket}{key}" for scope in _scopes()
                 for alias, one in list(scope.items()) if one is value}
 
+    def _setters(self, name: str) -> set[str]:
+        """The helpers that assign it without comparing a score, and those that call them."""
+        codes = {one.__name__: instructions(one.__code__)[0]
+                 for one in list(self._used.functions.values())[1:]}
+        codes = {function: code for function, code in codes.items()
+                 if all(one.opname != "COMPARE_OP" for one in code)}
+        direct = [function for function, code in codes.items() for one in code
+                  if one.opname in ("STORE_ATTR", "STORE_GLOBAL")
+                  and one.argval == name.rpartition(".")[2]]
+        return {*direct, *(function for function, code in codes.items()
+                           if any(one.argval in direct for one in code))}
+
     def _is_read(self, name: str, later: list[Instructions]) -> bool:
         """A final training may set it first."""
-        setters = {function.__name__ for function in list(self._used.functions.values())[1:]
-                   for one in instructions(function.__code__)[0]
-                   if one.opname in ("STORE_ATTR", "STORE_GLOBAL")
-                   and one.argval == name.rpartition(".")[2]}
+        setters = self._setters(name)
         # A dict in which only ordinary numbers change is a config.
-        counts_dict = not self.is_number(name) or self.initial[name].endswith("inf")
-        return any(next(_uses(alias, code, setters, counts_dict), False)
-                   for alias in {name, *self._aliases(name)} for code in later)
+        counts_dict = not self.is_number(name)
+        aliases, callers = {name, *self._aliases(name)}, len(_callers())
+        for position, code in enumerate(later):
+            first = [next(_uses(alias, code, setters, counts_dict), False) for alias in aliases]
+            if True in first or (None in first and position < callers):
+                return True in first
+        return False
 
     def needed_later(self, names: list[str]) -> list[str]:
         """A notebook's next cell may need any, though a number alone is hardly a result."""

@@ -140,11 +140,11 @@ def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) ->
 
 class Dependencies:
     """Names are the same in every process. Without `ranges`, the variables that only the arguments
-    of suggest calls use are in `suggested` instead of `values`. A variable `self` is left out if
-    it is `skipped_self`."""
+    of suggest calls use are in `suggested` instead of `values`. Globals and cells that hold
+    `skipped` are left out."""
 
     def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True,
-                 skipped_self: Any = MISSING) -> None:
+                 skipped: Any = MISSING) -> None:
         self.values: dict[str, Any] = {}
         self.owners: dict[str, Any] = {}  # objects whose attributes are in `values`
         # Of the values that can be assigned, and of variables that do not exist yet.
@@ -155,9 +155,9 @@ class Dependencies:
         self.imports: list[str] = []  # within functions
         self.words: set[str] = set()  # the global and attribute names in the code
         self._ranges = ranges
-        self._skipped_self = skipped_self
+        self._skipped = skipped
         self._digester = Digester(is_user_file, read_data=False)
-        self._names: dict[Hashable, str] = {}  # by where the variable is stored
+        self.places: dict[Hashable, str] = {}  # names, by where the variable is stored
         self._visited: dict[int, Any] = {}
         self._modules: list[types.ModuleType] = []
 
@@ -185,6 +185,9 @@ class Dependencies:
         self._add(name, value, name)
         self._follow()
 
+    def classes(self) -> list[type]:
+        return [one for one in self._visited.values() if isinstance(one, type)]
+
     def strings(self) -> set[str]:
         """Those in the code and the variables. Some are the names of files."""
         constants = [one for function in self.functions.values()
@@ -202,10 +205,9 @@ class Dependencies:
 
     def _add(self, name: str, value: Any, place: Hashable, location: Location | None = None,
              depth: int = 0) -> None:
-        if place in self._names or len(self._names) >= VARIABLES_MAX or (
-                name == "self" and value is self._skipped_self):
+        if place in self.places or len(self.places) >= VARIABLES_MAX:
             return
-        name = self._names[place] = _unused(name, self.values)
+        name = self.places[place] = _unused(name, self.values)
         if location is not None:
             self.locations[name] = location
         kind = type(value)
@@ -290,9 +292,11 @@ class Dependencies:
         for name, (holder, location) in variables.items():
             if (value := location.get()) is MISSING:
                 self.locations[f"{name} in {function.__name__}"] = location
+            elif value is self._skipped:
+                continue
             elif name in assigned:
                 self._add(name, value, (holder, name, ""), location)
-                self.assigned.add(self._names.get((holder, name, ""), name))
+                self.assigned.add(self.places.get((holder, name, ""), name))
             elif name in uses or self._ranges:
                 fields = guarded(self._fields, value, default={})
                 parts = _parts_used(value, fields, uses.get(name, []))

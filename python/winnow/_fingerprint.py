@@ -55,6 +55,16 @@ def code_hashes(used: Dependencies, ranges: bool) -> dict[str, str]:
     return {name: _code_hash(one.__code__, ranges) for name, one in used.functions.items()}
 
 
+def _inheritance_hash(kind: type) -> str:
+    """A new override changes which code runs, although all earlier code stays the same."""
+    bases = kind.__mro__[1:-1]
+    overrides = [name for name, member in vars(kind).items()
+                 if (inspect.isfunction(member) or not name.startswith("_"))
+                 and any(name in vars(base) for base in bases)]
+    return text_hash(repr([[one.__name__ for one in kind.__bases__],
+                           sorted(overrides)]))[:HASH_CHARS]
+
+
 def _module_code(name: str) -> tuple[types.CodeType, str | None] | None:
     """Compiles one of the user's modules without importing it. Also returns its package."""
     spec, path = None, None
@@ -109,7 +119,9 @@ class Fingerprint:
                 used.add_value(name, value)
         for name, objects in choices.items():
             _add_choices(used, name, objects)
-        if self._unused and any(callable(one) for items in choices.values() for one in items):
+        lists = [one for one in used.suggested.values() if type(one) in (list, tuple)]
+        if self._unused and any(callable(one) for items in (*lists, *choices.values())
+                                for one in items):
             self._unused = set()  # A choice may lead to them.
         self.words = used.words
         self.strings: set[str] = guarded(used.strings, default=set())
@@ -118,6 +130,8 @@ class Fingerprint:
         self.root = _code_hash(root.__code__, ranges) if is_function else ""
         self.code = {name: digest for name, digest in code_hashes(used, ranges).items()
                      if used.functions[name] is not root}
+        self.code.update((f"class {one.__name__}", guarded(_inheritance_hash, one, default=""))
+                         for one in used.classes())
         self._add_modules(used.imports, ranges)
         self._digester = TimelessDigester(is_users)
         self.values: dict[str, str] = {}

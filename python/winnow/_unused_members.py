@@ -10,79 +10,119 @@ import types
 from collections.abc import Callable
 from typing import Any
 
-from winnow._dependencies import Dependencies, instructions
+from winnow._dependencies import Dependencies, Location, instructions
+from winnow._digest import Digester
 from winnow._inspection import guarded
+
+OBJECTS_MAX = 5
 
 _IGNORED_OPS = "COPY", "DUP_TOP", "MAKE_CELL", "LOAD_CLOSURE"
 _ATTRIBUTE_OPS = "LOAD_ATTR", "LOAD_METHOD", "STORE_ATTR"
 
 
-def _attributes_of_self(function: types.FunctionType) -> set[str] | None:
-    """None if it may use any, because it passes `self` on."""
-    code = function.__code__
-    if not code.co_argcount or "__class__" in code.co_freevars:  # A decorator, or `super`.
-        return None
-    own = "self" if "self" in code.co_freevars else code.co_varnames[0]
+def _attributes_used(function: types.FunctionType, owner: Any, is_method: bool) -> set[str] | None:
+    """None if it may use any, because it passes the object on."""
+    code, scope = function.__code__, function.__globals__
+    if is_method and (not code.co_argcount or "__class__" in code.co_freevars):
+        return None  # A decorator, or `super`.
     every = [one for one in instructions(code)[0] if one.opname not in _IGNORED_OPS]
+    aliases = [one.argval for one in every
+               if one.opname == "LOAD_GLOBAL" and scope.get(one.argval) is owner]
+    aliases += [name for name, cell in zip(code.co_freevars, function.__closure__ or ())
+                if Location(cell).get() is owner]
+    aliases += code.co_varnames[:1] if is_method else ()
     found = set()
     for one, after in zip(every, every[1:]):
         names = one.argval if type(one.argval) is tuple else (one.argval,)  # One may load two.
-        if own in names:
-            if own in names[:-1] or after.opname not in _ATTRIBUTE_OPS:
+        if "CONST" not in one.opname and any(name in aliases for name in names):
+            if any(name in aliases for name in names[:-1]) or after.opname not in _ATTRIBUTE_OPS:
                 return None
             found.add(after.argval)
     return found
 
 
-def _owner_and_function(objective: Any) -> tuple[Any, Any]:
-    if isinstance(objective, types.MethodType):
-        return objective.__self__, objective.__func__
-    if isinstance(objective, types.FunctionType):
-        cells = dict(zip(objective.__code__.co_freevars, objective.__closure__ or ()))
-        return cells["self"].cell_contents if "self" in cells else None, objective
-    return objective, inspect.getattr_static(objective, "__call__")
+def _functions_of(member: Any) -> list[Any]:
+    if isinstance(member, property):
+        return [one for one in (member.fget, member.fset) if one]
+    if isinstance(member, functools.cached_property):
+        return [member.func]
+    return [member.__func__ if isinstance(member, classmethod) else member]
 
 
-def _add_used_members(used: Dependencies, owner: Any, root: Any) -> bool:
-    """False if they cannot be told from the others."""
-    methods = [root]
-    for method in methods:
-        if not inspect.isfunction(method) or (names := _attributes_of_self(method)) is None:
-            return False
-        used.add_function(method)
-        for name in sorted(names):
-            member = inspect.getattr_static(owner, name, None)
-            if name in vars(owner) or type(member) is staticmethod or not (
-                    hasattr(type(member), "__get__")):
-                used.add_value(f"self.{name}", member)
-            elif (called := getattr(member, "fget", member)) not in methods:
-                methods.append(called)
-    return not hasattr(type(owner), "__getattr__")
+class _Usage:
+    """What an objective uses of one object, which is the variable `name`."""
 
+    def __init__(self, name: str, owner: Any, is_user_file: Callable[[Any], bool]) -> None:
+        self._name = name
+        self._owner = owner
+        self._used = Dependencies(is_user_file, skipped=owner)
+        self._methods: set[Any] = set()
 
-def _variable(name: str) -> str:
-    """`config` for `config[rate]`, and `self.data` for `self.data.train`."""
-    return "".join(re.findall(r"^(?:self\.)?[^.\[ ]*", name))
+    def _add_method(self, member: Any) -> None:
+        for function in _functions_of(member):
+            self._methods.add(function)
+            self._used.add_function(function)
 
+    def _add_member(self, name: str) -> None:
+        member = inspect.getattr_static(self._owner, name, None)
+        if name in vars(self._owner) or type(member) is staticmethod or not (
+                hasattr(type(member), "__get__")):
+            self._used.add_value(f"{self._name}.{name}", member)
+        else:
+            self._add_method(member)
 
-def _find(objective: Any, every: Dependencies, is_user_file: Callable[[Any], bool]) -> set[str]:
-    bound: dict[str, Any] = {}
-    if type(objective) is functools.partial and not objective.args:
-        objective, bound = objective.func, objective.keywords
-    owner, root = _owner_and_function(objective)
-    used = Dependencies(is_user_file, skipped_self=owner)
-    if owner is None or not _add_used_members(used, owner, root):
-        return set()
-    for name, value in bound.items():
-        used.add_value(name, value)
-    # Class attributes are named after their class.
-    kept = {"self", *map(_variable, used.values), *(one.__name__ for one in type(owner).__mro__)}
-    called = set(used.functions.values())
-    return {*(name for name in every.values if _variable(name) not in kept),
-            *(name for name, one in every.functions.items() if one not in called)}
+    def _add_objective(self, objective: Any) -> None:
+        if type(objective) is functools.partial and not objective.args:
+            for name, value in objective.keywords.items():
+                self._used.add_value(name, value)
+            objective = objective.func
+        if objective is self._owner:
+            self._add_member("__call__")
+        elif isinstance(objective, types.MethodType) and objective.__self__ is self._owner:
+            self._add_method(objective.__func__)
+        else:
+            self._used.add_function(objective)
+
+    def _follow(self) -> bool:
+        """False if the used members cannot be told from the others."""
+        done: set[tuple[Any, bool]] = set()
+        while pending := {(one, one in self._methods)
+                          for one in (*self._methods, *self._used.functions.values())} - done:
+            done |= pending
+            for function, is_method in pending:
+                if not inspect.isfunction(function) or (
+                        names := _attributes_used(function, self._owner, is_method)) is None:
+                    return False
+                for name in names:
+                    self._add_member(name)
+        return not hasattr(type(self._owner), "__getattr__") and all(
+            one is not self._owner for one in self._used.owners.values())
+
+    def _variable(self, name: str) -> str:
+        """`config` for `config[rate]`, and `self.data` for `self.data.train`."""
+        return "".join(re.findall(rf"^(?:{self._name}\.)?[^.\[ ]*", name))
+
+    def unused(self, objective: Any, every: Dependencies) -> set[str]:
+        self._add_objective(objective)
+        if not self._follow():
+            return set()
+        # Class attributes are named after their class.
+        kept = {self._name, *map(self._variable, self._used.values),
+                *(one.__name__ for one in type(self._owner).__mro__)}
+        called = set(self._used.functions.values())
+        values = {name for place, name in every.places.items()
+                  if place not in self._used.places and self._variable(name) not in kept}
+        return values | {name for name, one in every.functions.items() if one not in called}
 
 
 def unused_members(objective: Any, every: Dependencies,
                    is_user_file: Callable[[Any], bool]) -> set[str]:
     """The names of the functions and values in `every` that only those other members lead to."""
-    return guarded(_find, objective, every, is_user_file, default=set())
+    is_user_class = Digester(is_user_file).is_user_class
+    objects = [(name, one) for name, one in {**every.values, **every.owners}.items()
+               if name.isidentifier() and not issubclass(type(one), type)
+               and guarded(is_user_class, type(one), default=False)]
+    found: set[str] = set()
+    for name, one in objects[:OBJECTS_MAX]:
+        found |= guarded(_Usage(name, one, is_user_file).unused, objective, every, default=found)
+    return found

@@ -292,15 +292,24 @@ class FingerprintTest(unittest.TestCase):
                   " def train(self, t): return t * self.scale + G + {code}\n"
                   " def __call__(self, t): return self.train(t)\n"
                   " def passes(self, t): return str(self)\n"
-                  " def closure(self): return lambda t: self.train(t)\nf = ")
+                  " def closure(self):\n  g = lambda t: self.train(t)\n"
+                  "  return lambda t: g(t) + self.level\ntuner = T()\nf = ")
         same = dict.fromkeys(("used", "unused", "level", "rate", "code"), 1)
-        for function in "T().train", "T()", "T().closure()", "T().passes":
+        for function in ("T().train", "T()",
+                         "T().closure()", "T().passes", "lambda t: tuner.train(t)"):
             for name in same:
                 with self.subTest(function=function, name=name):
                     old, new = (Fingerprint(cell(source.format(**one) + function)["f"], {}, False)
                                 for one in (same, {**same, name: 2}))
                     self.assertEqual(bool(new.compare(old.tag(set()))[1]),
                                      name != "unused" or function == "T().passes")
+
+    def test_override_counts(self):
+        source = "class A:\n def h(self): return 1\nclass B(A):\n {}\ndef f(t): return B().h()"
+        old, new = (Fingerprint(cell(source.format(body))["f"], {}, False)
+                    for body in ("pass", "def h(self): return 2"))
+        for first, second in (old, new), (new, old):
+            self.assertEqual(second.compare(first.tag(set()))[1], ["the code of 'class B'"])
 
     def test_table_from_a_list(self):
         out, search = self.resumable("m = []", "m.append(loss); save('table', m)")
