@@ -101,7 +101,8 @@ class CallRecord:
     def _snapshot_path(self, call: dict[str, Any]) -> str:
         return os.path.join(self._run.directory, "".join(call["sweeps"][:1]), "snapshot")
 
-    def _keep_earlier_names(self, call: dict[str, Any]) -> None:
+    def _keep_earlier_names(self, call: dict[str, Any]) -> str | None:
+        """Returns a notice."""
         earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
         texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
@@ -109,7 +110,7 @@ class CallRecord:
                       if self._driver.study_names.has_replaced or not name[0].isdigit()
                       or any(earlier[name] in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
-            return
+            return None
         for name, text in renewed.items():
             old, new = os.path.normpath(earlier[name]), os.path.normpath(text)
             self._new_names.append(NewTime(name, old, new))
@@ -121,9 +122,9 @@ class CallRecord:
             if any(os.path.basename(os.path.normpath(text)) in path for text in renewed.values()):
                 with contextlib.suppress(OSError):  # It is not empty.
                     os.rmdir(path)
-        self._driver.warn_once("stamps", f"'{used[0].rpartition(' ')[2]}' keeps its value from the "
-                               f"interrupted run, '{earlier[used[0]]}'")
         self._inspect()
+        return (f"'{used[0].rpartition(' ')[2]}' keeps its value from the interrupted run, "
+                f"'{earlier[used[0]]}'")
 
     def _keep_earlier_contents(self, call: dict[str, Any]) -> None:
         """Undoes writes of the setup that could not be held back. With the new time in a config,
@@ -194,8 +195,7 @@ class CallRecord:
         if index is None:
             return None
         earlier: dict[str, Any] = calls[index]
-        if driver.is_exact:
-            self._keep_earlier_names(earlier)
+        notice = self._keep_earlier_names(earlier) if driver.is_exact else None
         path = self._snapshot_path(earlier)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
@@ -208,6 +208,8 @@ class CallRecord:
             kept = "; the storage keeps its earlier trials" * self._has_trials_of(earlier)
             notify(f"{changes} changed since the earlier run, so optimize starts again{kept}")
             driver.start_over()
+        if notice:
+            driver.warn_once("stamps", notice)
         if driver.is_exact and changes:
             raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:

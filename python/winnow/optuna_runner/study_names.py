@@ -12,6 +12,7 @@ from typing import Any
 from winnow._digest import text_hash
 from winnow._run_times import GAP, STARTED, split_times
 from winnow.optuna_runner.state import Run
+from winnow.optuna_runner.variables import call_site
 
 # Their first argument is a path or a URL.
 _CLASSES = ("RDBStorage", "JournalFileStorage", "JournalFileBackend", "JournalFileOpenLock",
@@ -39,19 +40,37 @@ class StudyNames:
         self._ahead = [use for use in run.record.get("study_times", []) if use[0] < end]
         self._uses = run.record["study_times"] = list(self._ahead)
         self._times: dict[str, list[str]] = {}  # By the texts of this process.
+        self._first_uses: dict[str, tuple[list[str], int | None]] = {}  # Likewise.
         self.has_replaced = False
+
+    def _hash(self, text: str, times: list[str]) -> str:
+        for one in times:
+            text = text.replace(one, GAP)
+        return text_hash(self._run.record["secret"] + text)
+
+    def _next_use(self, text: str, times: list[str]) -> list[str]:
+        """Returns its recorded times. The text may have those already."""
+        for use in self._ahead:
+            if use[0] == self._position() and use[1] == self._hash(text, times or use[2]):
+                self._ahead.remove(use)
+                return list(use[2])
+        return []
 
     def original(self, text: str) -> str:
         """Uses count in their order, since each round of a loop may have its own time."""
         pattern, times = split_times(text, STARTED, int(time.time()))
+        recorded = self._next_use(text, times)
         if not times:
             return text
-        key = [self._position(), text_hash(self._run.record["secret"] + pattern)]
-        if use := next((one for one in self._ahead if one[:2] == key), None):
-            self._ahead.remove(use)
-            self._times[text] = use[2]
-        elif key[0] is not None:
-            self._uses.append([*key, self._times.get(text, times)])
+        position, site = self._position(), call_site()
+        if recorded:
+            self._times[text] = recorded
+            self._first_uses.setdefault(text, (site, position))
+        elif position is not None:
+            first_site, first_position = self._first_uses.get(text, (None, None))
+            if site == first_site and position != first_position:  # A new round, in the same time.
+                self._times.pop(text, None)
+            self._uses.append([position, self._hash(text, times), self._times.get(text, times)])
         earlier = _fill(pattern, self._times.get(text, times))
         self.has_replaced |= earlier != text
         return earlier

@@ -356,6 +356,22 @@ def a_timestamped_study_gets_all_trials(lab):
         equal(outputs[-1], "[0.0, 1.0, 2.0, 3.0, 4.0, 5.0]\n")
 
 
+def each_round_keeps_its_timestamped_study(lab):
+    write(lab, """
+        def objective(trial):
+            if fold == 1: interrupt("once")
+            return fold
+        for fold in range(3):
+            name = str(time.time())
+            study = optuna.create_study(study_name=name, storage="sqlite:///db")
+            study.optimize(objective, n_trials=2)
+            print(optuna.load_study(study_name=name, storage="sqlite:///db").best_value)
+        print([one.n_trials for one in optuna.get_all_study_summaries("sqlite:///db")])
+    """)
+    tune(lab, status=130)
+    equal(tune(lab)[1], "0.0\n1.0\n2.0\n[2, 2, 2]\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -368,4 +384,4 @@ else:
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
          the_config_of_another_run_stops_it, the_final_step_gets_its_own_config,
          a_link_that_another_run_has_moved_stops_it, a_timestamped_study_gets_all_trials,
-         so_does_a_link_from_before_the_first_run)
+         so_does_a_link_from_before_the_first_run, each_round_keeps_its_timestamped_study)
