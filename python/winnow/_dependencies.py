@@ -141,10 +141,10 @@ def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) ->
 class Dependencies:
     """Names are the same in every process. Without `ranges`, the variables that only the arguments
     of suggest calls use are in `suggested` instead of `values`. Globals and cells that hold
-    `skipped` are left out."""
+    one of `skipped` are left out."""
 
     def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True,
-                 skipped: Any = MISSING) -> None:
+                 skipped: tuple[Any, ...] = ()) -> None:
         self.values: dict[str, Any] = {}
         self.owners: dict[str, Any] = {}  # objects whose attributes are in `values`
         # Of the values that can be assigned, and of variables that do not exist yet.
@@ -292,7 +292,7 @@ class Dependencies:
         for name, (holder, location) in variables.items():
             if (value := location.get()) is MISSING:
                 self.locations[f"{name} in {function.__name__}"] = location
-            elif value is self._skipped:
+            elif any(value is one for one in self._skipped):
                 continue
             elif name in assigned:
                 self._add(name, value, (holder, name, ""), location)

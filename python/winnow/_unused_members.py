@@ -23,18 +23,22 @@ _ATTRIBUTE_OPS = "LOAD_ATTR", "LOAD_METHOD", "STORE_ATTR"
 def _attributes_used(function: types.FunctionType, owner: Any, is_method: bool) -> set[str] | None:
     """None if it may use any, because it passes the object on."""
     code, scope = function.__code__, function.__globals__
-    if is_method and (not code.co_argcount or "__class__" in code.co_freevars):
-        return None  # A decorator, or `super`.
+    if is_method and not code.co_argcount:  # A decorator.
+        return None
+    own = id(owner), id(type(owner))
     every = [one for one in instructions(code)[0] if one.opname not in _IGNORED_OPS]
     aliases = [one.argval for one in every
-               if one.opname == "LOAD_GLOBAL" and scope.get(one.argval) is owner]
+               if one.opname == "LOAD_GLOBAL" and id(scope.get(one.argval)) in own]
     aliases += [name for name, cell in zip(code.co_freevars, function.__closure__ or ())
-                if Location(cell).get() is owner]
+                if id(Location(cell).get()) in own and name != "__class__"]
     aliases += code.co_varnames[:1] if is_method else ()
-    found = set()
+    calls_super = is_method and "__class__" in code.co_freevars
+    found = set(code.co_names if calls_super else ())
     for one, after in zip(every, every[1:]):
         names = one.argval if type(one.argval) is tuple else (one.argval,)  # One may load two.
-        if "CONST" not in one.opname and any(name in aliases for name in names):
+        if "CONST" in one.opname or after.opname == "LOAD_SUPER_ATTR":
+            continue
+        if any(name in aliases for name in names):
             if any(name in aliases for name in names[:-1]) or after.opname not in _ATTRIBUTE_OPS:
                 return None
             found.add(after.argval)
@@ -55,7 +59,7 @@ class _Usage:
     def __init__(self, name: str, owner: Any, is_user_file: Callable[[Any], bool]) -> None:
         self._name = name
         self._owner = owner
-        self._used = Dependencies(is_user_file, skipped=owner)
+        self._used = Dependencies(is_user_file, skipped=(owner, type(owner)))
         self._methods: set[Any] = set()
 
     def _add_method(self, member: Any) -> None:
@@ -64,12 +68,15 @@ class _Usage:
             self._used.add_function(function)
 
     def _add_member(self, name: str) -> None:
-        member = inspect.getattr_static(self._owner, name, None)
-        if name in vars(self._owner) or type(member) is staticmethod or not (
-                hasattr(type(member), "__get__")):
-            self._used.add_value(f"{self._name}.{name}", member)
-        else:
-            self._add_method(member)
+        """With those that it overrides, which `super` leads to."""
+        if name in vars(self._owner):
+            self._used.add_value(f"{self._name}.{name}", vars(self._owner)[name])
+        for kind in type(self._owner).__mro__:
+            member = vars(kind).get(name)
+            if hasattr(type(member), "__get__") and type(member) is not staticmethod:
+                self._add_method(member)
+            elif member is not None:
+                self._used.add_value(f"{kind.__name__}.{name}", member)
 
     def _add_objective(self, objective: Any) -> None:
         if type(objective) is functools.partial and not objective.args:

@@ -293,9 +293,10 @@ class FingerprintTest(unittest.TestCase):
                   " def __call__(self, t): return self.train(t)\n"
                   " def passes(self, t): return str(self)\n"
                   " def closure(self):\n  g = lambda t: self.train(t)\n"
-                  "  return lambda t: g(t) + self.level\ntuner = T()\nf = ")
+                  "  return lambda t: g(t) + T.level\n"
+                  "class U(T):\n def train(self, t): return super().train(t)\ntuner = T()\nf = ")
         same = dict.fromkeys(("used", "unused", "level", "rate", "code"), 1)
-        for function in ("T().train", "T()",
+        for function in ("T().train", "T()", "U().train",
                          "T().closure()", "T().passes", "lambda t: tuner.train(t)"):
             for name in same:
                 with self.subTest(function=function, name=name):
