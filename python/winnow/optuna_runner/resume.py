@@ -8,6 +8,7 @@ import io
 import os
 from typing import TYPE_CHECKING, Any
 
+from winnow._cached_reads import cached_reads
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
 from winnow._fingerprint import code_hashes
@@ -48,7 +49,8 @@ class CallRecord:
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
-        self.named_files = named_files(variables.dependencies(arguments["func"]).strings())
+        used = variables.dependencies(arguments["func"])
+        self.named_files, self._cached_reads = named_files(used.strings()), cached_reads(used)
         self._data = DataFiles(self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
 
@@ -233,7 +235,7 @@ class CallRecord:
     # ---- while it runs ----
 
     def note_reads(self, paths: list[str]) -> None:
-        if self._data.update(paths):
+        if self._data.update(paths + self._cached_reads):
             self.stored["data"] = self._data.digests
             self._run.save()
 

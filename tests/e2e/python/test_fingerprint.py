@@ -305,6 +305,22 @@ class FingerprintTest(unittest.TestCase):
                     self.assertEqual(bool(new.compare(old.tag(set()))[1]),
                                      name != "unused" or function == "T().passes")
 
+    def test_data_of_a_filled_cache_counts(self):
+        data = self.directory / "cached.csv"
+        for number, source in enumerate((
+                "@functools.lru_cache\ndef load(path): return float(path.read_text())\n"
+                "def f(t): return load(data)",
+                "class D:\n @functools.cached_property\n"
+                " def x(self): return float(self.path.read_text())\n"
+                "d = D(); d.path = data\ndef f(t): return d.x")):
+            for value in 1, 2:
+                data.write_text(str(value))
+                os.utime(data, (1, 1))
+                exec(f"{IMPORTS}{source}\nf(None)", scope := {**cell(""), "data": data})
+                best = winnow.minimize(scope["f"], UNIT, trials=1,
+                                       home=self.directory / f"lab{number}")
+                self.assertEqual(best.value, value)
+
     def test_override_counts(self):
         source = "class A:\n def h(self): return 1\nclass B(A):\n {}\ndef f(t): return B().h()"
         old, new = (Fingerprint(cell(source.format(body))["f"], {}, False)
