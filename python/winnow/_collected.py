@@ -12,7 +12,7 @@ import re
 import sys
 import traceback
 import types
-from collections.abc import Container, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any
 
 from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
@@ -92,21 +92,30 @@ def _later_code(used: Dependencies) -> Iterator[Instructions]:
                for one in dis.get_instructions(code)]
 
 
-def _uses(name: str, code: Instructions, setters: Container[str] = (),
-          counts_dict: bool = False) -> Iterator[bool | None]:
-    """For each mention of the variable, whether it needs the content. None for a call of one of
-    its `setters`. `counts_dict`: of an entry, uses of its whole dict count too."""
+def _uses(name: str, code: Instructions, counts_dict: bool = False) -> Iterator[bool]:
+    """For each mention of the variable, whether it needs the content. `counts_dict`: of an entry,
+    uses of its whole dict count too."""
     variable, _, key = re.sub(r"]$| \(\d+\)$| in \w+$", "", name).partition("[")
     for before, one, after, last in zip(code[-1:] + code, code, code[1:], code[2:] + code[-1:]):
         if not one.opname.endswith(_SCOPES):
             continue
-        if one.argval in setters:
-            yield None
         names = one.argval if type(one.argval) is tuple else (one.argval,)  # One may load two.
         has_key = not key or after.argval == key or (counts_dict and not is_subscript(last))
         if variable.rpartition(".")[2] in names and has_key:
             yield ("LOAD" in one.opname and after.argval not in _WRITING_METHODS
                    and last.opname != "STORE_SUBSCR" and before.argval != "len")
+
+
+def _until_call(code: Instructions, wanted: set[str], others: set[str]) -> Instructions | None:
+    """The code before a `wanted` function, if that is certain to be called before the `others`."""
+    for position, one in enumerate(code):
+        if one.opcode in dis.hasname and one.argval in wanted:
+            may_skip = any(jump.opcode in (*dis.hasjrel, *dis.hasjabs) and jump.argval > one.offset
+                           for jump in code[:position])
+            return None if may_skip else code[:position + 1]
+        if one.opcode in dis.hasname and one.argval in others:
+            break
+    return None
 
 
 class CollectedResults:
@@ -166,14 +175,19 @@ class CollectedResults:
     def _is_read(self, name: str, later: list[Instructions]) -> bool:
         """A final training may set it first."""
         setters = self._setters(name)
+        others = {one.__name__ for one in self._used.functions.values()} | {
+            one.co_name for frame in _callers() for one in _nested(frame.f_code)}
+        before: Instructions = []
+        for code in later[:len(_callers())]:
+            if start := _until_call(code, setters, others):
+                later = [before + start]
+            if start or any(one.argval in others for one in code if one.opcode in dis.hasname):
+                break
+            before += code
         # A dict in which only ordinary numbers change is a config.
         counts_dict = not self.is_number(name)
-        aliases, callers = {name, *self._aliases(name)}, len(_callers())
-        for position, code in enumerate(later):
-            first = [next(_uses(alias, code, setters, counts_dict), False) for alias in aliases]
-            if True in first or (None in first and position < callers):
-                return True in first
-        return False
+        return any(next(_uses(alias, code, counts_dict), False)
+                   for alias in {name, *self._aliases(name)} for code in later)
 
     def needed_later(self, names: list[str]) -> list[str]:
         """A notebook's next cell may need any, though a number alone is hardly a result."""

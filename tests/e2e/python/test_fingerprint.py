@@ -328,6 +328,14 @@ class FingerprintTest(unittest.TestCase):
         for first, second in (old, new), (new, old):
             self.assertEqual(second.compare(first.tag(set()))[1], ["the code of 'class B'"])
 
+    def test_final_training_must_be_certain(self):
+        setup = ("class C:\n def train(c, loss): c.kept = loss\n def get(c): return c.kept\n"
+                 "m = C(); m.kept = None")
+        for after, is_lost in (("m.train(1); m.get()", False), ("m.get(); m.train(1)", True),
+                               ("if not out: m.train(1)\nm.get()", True)):
+            search = self.resumable(setup, "m.train(loss)", after=after)[1]
+            self.assertEqual("'m.kept' is not restored" in search(1) + search(1), is_lost, after)
+
     def test_table_from_a_list(self):
         out, search = self.resumable("m = []", "m.append(loss); save('table', m)")
         self.assertRegex(search(2) + search(4), "^winnow: .*table' has lost content.*$")
