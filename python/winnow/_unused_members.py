@@ -14,10 +14,16 @@ from winnow._dependencies import Dependencies, Location, instructions
 from winnow._digest import Digester
 from winnow._inspection import guarded
 
-OBJECTS_MAX = 5
+OBJECTS_MAX = 10
 
 _IGNORED_OPS = "COPY", "DUP_TOP", "MAKE_CELL", "LOAD_CLOSURE"
 _ATTRIBUTE_OPS = "LOAD_ATTR", "LOAD_METHOD", "STORE_ATTR"
+
+
+def _class_of(owner: Any) -> type:
+    """A config may be a class itself."""
+    kind: type = owner if issubclass(type(owner), type) else type(owner)
+    return kind
 
 
 def _attributes_used(function: types.FunctionType, owner: Any, is_method: bool) -> set[str] | None:
@@ -25,7 +31,7 @@ def _attributes_used(function: types.FunctionType, owner: Any, is_method: bool) 
     code, scope = function.__code__, function.__globals__
     if is_method and not code.co_argcount:  # A decorator.
         return None
-    own = id(owner), id(type(owner))
+    own = id(owner), id(_class_of(owner))
     every = [one for one in instructions(code)[0] if one.opname not in _IGNORED_OPS]
     aliases = [one.argval for one in every
                if one.opname == "LOAD_GLOBAL" and id(scope.get(one.argval)) in own]
@@ -59,7 +65,7 @@ class _Usage:
     def __init__(self, name: str, owner: Any, is_user_file: Callable[[Any], bool]) -> None:
         self._name = name
         self._owner = owner
-        self._used = Dependencies(is_user_file, skipped=(owner, type(owner)))
+        self._used = Dependencies(is_user_file, skipped=(owner, _class_of(owner)))
         self._methods: set[Any] = set()
 
     def _add_method(self, member: Any) -> None:
@@ -71,7 +77,7 @@ class _Usage:
         """With those that it overrides, which `super` leads to."""
         if name in vars(self._owner):
             self._used.add_value(f"{self._name}.{name}", vars(self._owner)[name])
-        for kind in type(self._owner).__mro__:
+        for kind in _class_of(self._owner).__mro__:
             member = vars(kind).get(name)
             if hasattr(type(member), "__get__") and type(member) is not staticmethod:
                 self._add_method(member)
@@ -127,8 +133,7 @@ def unused_members(objective: Any, every: Dependencies,
     """The names of the functions and values in `every` that only those other members lead to."""
     is_user_class = Digester(is_user_file).is_user_class
     objects = [(name, one) for name, one in {**every.values, **every.owners}.items()
-               if name.isidentifier() and not issubclass(type(one), type)
-               and guarded(is_user_class, type(one), default=False)]
+               if name.isidentifier() and guarded(is_user_class, _class_of(one), default=False)]
     found: set[str] = set()
     for name, one in objects[:OBJECTS_MAX]:
         found |= guarded(_Usage(name, one, is_user_file).unused, objective, every, default=found)

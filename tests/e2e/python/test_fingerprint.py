@@ -321,6 +321,13 @@ class FingerprintTest(unittest.TestCase):
                                        home=self.directory / f"lab{number}")
                 self.assertEqual(best.value, value)
 
+    def test_config_class(self):
+        source = "class C: rate, trials = {}\ndef f(t): return C.rate"
+        old, *new = (Fingerprint(cell(source.format(one))["f"], {}, False)
+                     for one in ((1, 1), (1, 2), (2, 1)))
+        self.assertEqual([one.compare(old.tag(set()))[1] for one in new],
+                         [[], ["the value of 'C.rate'"]])
+
     def test_override_counts(self):
         source = "class A:\n def h(self): return 1\nclass B(A):\n {}\ndef f(t): return B().h()"
         old, new = (Fingerprint(cell(source.format(body))["f"], {}, False)
