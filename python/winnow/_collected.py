@@ -80,9 +80,12 @@ def _scopes() -> list[Mapping[str, Any]]:
 def _later_code(used: Dependencies) -> Iterator[Instructions]:
     """The rest of the callers, and their functions that the trials do not call."""
     codes = [one.__code__ for one in used.functions.values()]
-    called = codes[:1] + [one for one in codes if one.co_name in (*used.words, "__call__")]
+    called = codes[:1] + [one.__code__ for name, one in used.functions.items()
+                          if "." not in name or one.__name__ == "__call__"]
+    for code in called:  # It grows by the methods that these name.
+        words = {word for one in (code, *_nested(code)) for word in one.co_names}
+        called += [one for one in codes if one.co_name in words and one not in called]
     skipped = {*called, *(one for code in called for one in _nested(code))}
-    skipped.update(one.__code__ for name, one in used.functions.items() if "." not in name)
     for frame in _callers():
         yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
         skipped.add(frame.f_code)

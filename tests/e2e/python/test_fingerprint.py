@@ -337,7 +337,7 @@ class FingerprintTest(unittest.TestCase):
 
     def test_final_training_must_be_certain(self):
         setup = ("class C:\n def train(c, loss): c.kept = loss\n def get(c): return c.kept\n"
-                 "m = C(); m.kept = None")
+                 " def report(c): c.get()\nm = C(); m.kept = None")
         for after, is_lost in (("m.train(1); m.get()", False), ("m.get(); m.train(1)", True),
                                ("if not out: m.train(1)\nm.get()", True)):
             search = self.resumable(setup, "m.train(loss)", after=after)[1]
