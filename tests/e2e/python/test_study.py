@@ -225,7 +225,7 @@ class Homes(Case):
         source = ("calls, seen = 0, [0]\ndef helper(x):\n    return x\nclass Train:\n"
                   "    def __init__(self, model):\n        self.model = model\n"
                   "    def __call__(self, trial):\n        global calls\n        calls += 1\n"
-                  "        seen.append(1)\n        return helper(trial['x'])\n"
+                  "        seen.append(self.model)\n        return helper(trial['x'])\n"
                   "train = Train('forest')\n")
         train = cell(source)
         for trials in (1, 2):
