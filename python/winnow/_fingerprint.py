@@ -19,6 +19,7 @@ import types
 from collections.abc import Mapping, Set
 from typing import Any
 
+from winnow._caches import cached_data
 from winnow._dependencies import Dependencies, imported_names, instructions
 from winnow._digest import Digester, TimelessDigester, text_hash
 from winnow._inspection import guarded
@@ -138,9 +139,10 @@ class Fingerprint:
         # For the values with the time of this run: a hash without it, and then the times.
         self._timeless: dict[str, list[str]] = {}
         self._parts: dict[str, list[str]] = {}
-        self._variables = [name for name in used.values if name not in used.assigned]
+        values = {**used.values, **cached_data(used)}
+        self._variables = [name for name in values if name not in used.assigned]
         for name in self._variables:
-            value = used.values[name]
+            value = values[name]
             if type(value) not in (list, dict, set) or value:  # an empty one collects results
                 self._add_value(name, value, 0)
 

@@ -13,7 +13,6 @@ import json
 import weakref
 from collections.abc import Callable, Mapping
 
-from winnow._cached_reads import cached_reads
 from winnow._data_files import DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
@@ -110,7 +109,6 @@ class FunctionCheck:
         self._new_times = [one for one in renewed + in_files if one not in self._history.times]
         self._changed_data = changed_data(stored[0], renewed)
         outdated = {*self._changed_data, *(one.source for one in new_times(stored[0]))}
-        self._cached_reads = cached_reads(self.fingerprint.used)
         self._data = DataFiles(file_time(), {
             path: digest for path, digest in stored[0].items() if path not in outdated})
 
@@ -213,6 +211,6 @@ class FunctionCheck:
         has_state = FUNCTION_TAG in tags and self.fingerprint.has_state(tags[FUNCTION_TAG])
         if self.restart is not None:
             tags.update((tag, _as_tag(one)) for tag, one in self.restart.tags(has_state).items())
-        if self._data.update(opened + self._cached_reads):
+        if self._data.update(opened):
             tags[DATA_TAG] = _as_tag(self._data.digests)
         return tags

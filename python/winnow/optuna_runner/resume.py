@@ -8,9 +8,10 @@ import io
 import os
 from typing import TYPE_CHECKING, Any
 
-from winnow._cached_reads import cached_reads
+from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
+from winnow._digest import TimelessDigester
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
@@ -49,8 +50,7 @@ class CallRecord:
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
-        used = variables.dependencies(arguments["func"])
-        self.named_files, self._cached_reads = named_files(used.strings()), cached_reads(used)
+        self.named_files = named_files(variables.dependencies(arguments["func"]).strings())
         self._data = DataFiles(self.stored.setdefault("start", file_time()),
                                self.stored.get("data"))
 
@@ -70,8 +70,10 @@ class CallRecord:
         """With what a sweep takes from the study, and keeps when it is resumed."""
         study, options = self._study, self._driver.options
         search = sweep_file.search_section(study, options)[0]
-        return {**self.signature,
-                "code": code_hashes(variables.dependencies(self._arguments["func"]), ranges=True),
+        used = variables.dependencies(self._arguments["func"])
+        digest = TimelessDigester(is_user_file).digest
+        return {**self.signature, "code": code_hashes(used, ranges=True),
+                "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -162,6 +164,8 @@ class CallRecord:
         inputs = [name for name in variables.differences(earlier["inputs"], now["inputs"])
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
+        inputs += [name for name, digest in now["caches"].items()
+                   if earlier.get("caches", {}).get(name, digest) != digest]
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
         function = self._arguments["func"]
         unused = unused_members(function, variables.dependencies(function), is_user_file)
@@ -235,7 +239,7 @@ class CallRecord:
     # ---- while it runs ----
 
     def note_reads(self, paths: list[str]) -> None:
-        if self._data.update(paths + self._cached_reads):
+        if self._data.update(paths):
             self.stored["data"] = self._data.digests
             self._run.save()
 
