@@ -109,14 +109,14 @@ def _uses(name: str, code: Instructions, counts_dict: bool = False) -> Iterator[
                    and last.opname != "STORE_SUBSCR" and before.argval != "len")
 
 
-def _until_call(code: Instructions, wanted: set[str], others: set[str]) -> Instructions | None:
-    """The code before a `wanted` function, if that is certain to be called before the `others`."""
+def _until(code: Instructions, wanted: set[str], others: set[str]) -> Instructions | None:
+    """The code up to a `wanted` name, if that is certain to be reached, and before the `others`."""
     for position, one in enumerate(code):
         if one.opcode in dis.hasname and one.argval in wanted:
             may_skip = any(jump.opcode in (*dis.hasjrel, *dis.hasjabs) and jump.argval > one.offset
                            for jump in code[:position])
             return None if may_skip else code[:position + 1]
-        if one.opcode in dis.hasname and one.argval in others:
+        if one.opname.startswith("RETURN") or (one.opcode in dis.hasname and one.argval in others):
             break
     return None
 
@@ -164,16 +164,14 @@ class CollectedResults:
                 for alias, one in list(scope.items()) if one is value}
 
     def _setters(self, name: str) -> set[str]:
-        """The helpers that assign it without comparing a score, and those that call them."""
-        codes = {one.__name__: instructions(one.__code__)[0]
+        """The helpers that always assign it, and those that always call one of them."""
+        codes = {one.__name__: list(dis.get_instructions(one))
                  for one in list(self._used.functions.values())[1:]}
-        codes = {function: code for function, code in codes.items()
-                 if all(one.opname != "COMPARE_OP" for one in code)}
-        direct = [function for function, code in codes.items() for one in code
-                  if one.opname in ("STORE_ATTR", "STORE_GLOBAL")
-                  and one.argval == name.rpartition(".")[2]]
-        return {*direct, *(function for function, code in codes.items()
-                           if any(one.argval in direct for one in code))}
+        direct = {function for function, code in codes.items()
+                  if (start := _until(code, {name.rpartition(".")[2]}, set()))
+                  and start[-1].opname.startswith("STORE")}
+        return direct | {function for function, code in codes.items()
+                         if _until(code, direct, set(codes))}
 
     def _is_read(self, name: str, later: list[Instructions]) -> bool:
         """A final training may set it first."""
@@ -182,7 +180,7 @@ class CollectedResults:
             one.co_name for frame in _callers() for one in _nested(frame.f_code)}
         before: Instructions = []
         for code in later[:len(_callers())]:
-            if start := _until_call(code, setters, others):
+            if start := _until(code, setters, others):
                 later = [before + start]
             if start or any(one.argval in others for one in code if one.opcode in dis.hasname):
                 break

@@ -337,9 +337,9 @@ class FingerprintTest(unittest.TestCase):
 
     def test_final_training_must_be_certain(self):
         setup = ("class C:\n def train(c, loss): c.kept = loss\n def get(c): return c.kept\n"
-                 " def report(c): c.get()\nm = C(); m.kept = None")
+                 " def report(c):\n  if not c: c.train(1)\n  c.get()\nm = C(); m.kept = None")
         for after, is_lost in (("m.train(1); m.get()", False), ("m.get(); m.train(1)", True),
-                               ("if not out: m.train(1)\nm.get()", True)):
+                               ("if not out: m.train(1)\nm.get()", True), ("m.report()", True)):
             search = self.resumable(setup, "m.train(loss)", after=after)[1]
             self.assertEqual("'m.kept' is not restored" in search(1) + search(1), is_lost, after)
 
