@@ -65,6 +65,8 @@ class _Usage:
     def __init__(self, name: str, owner: Any, is_user_file: Callable[[Any], bool]) -> None:
         self._name = name
         self._owner = owner
+        # Class attributes are named after their class.
+        self._prefixes = [name, *(one.__name__ for one in _class_of(owner).__mro__)]
         self._used = Dependencies(is_user_file, skipped=(owner, _class_of(owner)))
         self._methods: set[Any] = set()
 
@@ -81,7 +83,7 @@ class _Usage:
             member = vars(kind).get(name)
             if hasattr(type(member), "__get__") and type(member) is not staticmethod:
                 self._add_method(member)
-            elif member is not None:
+            elif name in vars(kind):
                 self._used.add_value(f"{kind.__name__}.{name}", member)
 
     def _add_objective(self, objective: Any) -> None:
@@ -113,15 +115,14 @@ class _Usage:
 
     def _variable(self, name: str) -> str:
         """`config` for `config[rate]`, and `self.data` for `self.data.train`."""
-        return "".join(re.findall(rf"^(?:{self._name}\.)?[^.\[ ]*", name))
+        prefix = "|".join(map(re.escape, self._prefixes))
+        return "".join(re.findall(rf"^(?:(?:{prefix})\.)?[^.\[ ]*", name))
 
     def unused(self, objective: Any, every: Dependencies) -> set[str]:
         self._add_objective(objective)
         if not self._follow():
             return set()
-        # Class attributes are named after their class.
-        kept = {self._name, *map(self._variable, self._used.values),
-                *(one.__name__ for one in type(self._owner).__mro__)}
+        kept = {*self._prefixes, *map(self._variable, self._used.values)}
         called = set(self._used.functions.values())
         values = {name for place, name in every.places.items()
                   if place not in self._used.places and self._variable(name) not in kept}

@@ -322,9 +322,9 @@ class FingerprintTest(unittest.TestCase):
                 self.assertEqual(best.value, value)
 
     def test_config_class(self):
-        source = "class C: rate, trials = {}\ndef f(t): return C.rate"
+        source = "class C: rate, trials = {}\nclass D(C): pass\ndef f(t): return D.rate"
         old, *new = (Fingerprint(cell(source.format(one))["f"], {}, False)
-                     for one in ((1, 1), (1, 2), (2, 1)))
+                     for one in ((1, 1), (1, 2), (None, 1)))
         self.assertEqual([one.compare(old.tag(set()))[1] for one in new],
                          [[], ["the value of 'C.rate'"]])
 
