@@ -3,7 +3,6 @@
 that without opening its files."""
 from __future__ import annotations
 
-import dataclasses
 import functools
 import gc
 import itertools
@@ -32,7 +31,8 @@ def _lru_entries(cache: Any) -> Iterator[tuple[str, Any]]:
     for key, value in itertools.islice(entries.items(), ENTRIES_MAX):
         if cache.cache_info().maxsize is not None:
             value = next(after for one, after in zip(parts, parts[1:]) if one is key)
-        arguments = ", ".join(map(_label, key if type(key) is tuple else (key,)))
+        arguments = ", ".join(_label(one) for one in (key if type(key) is tuple else (key,))
+                              if type(one) is not object)  # That precedes the keywords.
         yield f"{cache.__name__}({arguments})", value
 
 
@@ -42,11 +42,17 @@ def _has_links(cache: Any, entries: dict[Any, Any]) -> bool:
         type(next(iter(entries.values()))).__name__ == "_lru_list_elem")
 
 
+def _function_of(member: Any) -> Any:
+    if type(member) is property:
+        return member.fget
+    return member.__func__ if type(member) in (staticmethod, classmethod) else member
+
+
 def _entries(used: Dependencies) -> Iterator[tuple[str, Any]]:
     values = {**used.values, **used.owners}
     members = [(kind, name, member) for kind in used.classes()
                for name, member in vars(kind).items() if name in used.words]
-    for one in *values.values(), *(member for _, _, member in members):
+    for one in *values.values(), *(_function_of(member) for _, _, member in members):
         if type(one) is _LRU_CACHE and one.cache_info().currsize:
             yield from _lru_entries(one)
     for kind, name, member in members:
@@ -55,13 +61,13 @@ def _entries(used: Dependencies) -> Iterator[tuple[str, Any]]:
                         if issubclass(type(one), kind) and name in vars(one))
 
 
-def _is_data(kind: type) -> bool:
+def _is_data(kind: type, used: Dependencies) -> bool:
     """Caches also hold connections and temporary paths, which differ in each run."""
-    return (hasattr(kind, "shape") or dataclasses.is_dataclass(kind)
+    return (hasattr(kind, "shape") or kind in used.classes() or kind.__name__.endswith("Namespace")
             or issubclass(kind, (list, tuple, dict, set, int, float)))
 
 
 def cached_data(used: Dependencies) -> dict[str, Any]:
     """By names that are the same in every process. Another run may have other entries."""
-    return guarded(lambda: {name: one for name, one in _entries(used) if _is_data(type(one))},
-                   default={})
+    return guarded(lambda: {name: one for name, one in _entries(used)
+                            if _is_data(type(one), used)}, default={})

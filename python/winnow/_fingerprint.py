@@ -31,6 +31,7 @@ TAG_CHARS_MAX = 8000
 MODULES_MAX = 50
 PARTS_MAX = 100
 PART_DEPTH_MAX = 3
+COLUMN_ROWS_MAX = 10_000
 HASH_CHARS = 8
 
 _LIBRARIES = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "purelib", "platlib"))
@@ -158,11 +159,14 @@ class Fingerprint:
                 pending += [one for one in dict.fromkeys(imported) if one not in pending]
 
     def _add_value(self, name: str, value: Any, depth: int) -> None:
-        """Also hashes the parts of dicts and estimators, since trials often set some of them."""
+        """Also hashes the parts of dicts, tables and estimators, since trials often set some."""
         parts = {}
         with contextlib.suppress(Exception):
             if isinstance(value, dict) and len(value) <= PARTS_MAX:
                 parts = {f"{name}[{key}]": one for key, one in value.items() if type(key) is str}
+            elif type(value).__name__ == "DataFrame":
+                sample = value.iloc[::1 + len(value) // COLUMN_ROWS_MAX, :PARTS_MAX]
+                parts = {f"{name}[{key}]": column for key, column in sample.items()}
             elif hasattr(type(value), "get_params"):
                 parts = {f"{name}.{key}": one for key, one in value.get_params().items()}
             kind = value if isinstance(value, type) else type(value)

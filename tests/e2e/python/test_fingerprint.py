@@ -4,6 +4,7 @@
 import contextlib
 import datetime
 import functools
+import importlib.util
 import io
 import os
 import pathlib
@@ -310,6 +311,8 @@ class FingerprintTest(unittest.TestCase):
         for number, source in enumerate((
                 "@functools.lru_cache\ndef load(path): return float(path.read_text())\n"
                 "def f(t): return load(data)",
+                "class D:\n @staticmethod\n @functools.cache\n def load():\n"
+                "  d = D(); d.x = float(data.read_text()); return d\ndef f(t): return D.load().x",
                 "class D:\n @functools.cached_property\n"
                 " def x(self): return float(self.path.read_text())\n"
                 "d = D(); d.path = data\ndef f(t): return d.x")):
@@ -320,6 +323,15 @@ class FingerprintTest(unittest.TestCase):
                 best = winnow.minimize(scope["f"], UNIT, trials=1,
                                        home=self.directory / f"lab{number}")
                 self.assertEqual(best.value, value)
+
+    @unittest.skipUnless(importlib.util.find_spec("pandas"), "needs pandas")
+    def test_table_that_trials_extend(self):
+        source = ("import pandas\ntable = pandas.DataFrame({'a': [K]})\n"
+                  "def f(t):\n table['b'] = t['x']\n return table['a'].sum()")
+        for value, trials in (1, 1), (1, 2), (2, 2):
+            best = winnow.minimize(cell(source, value)["f"], UNIT, trials=trials,
+                                   home=self.directory / "lab")
+            self.assertEqual(best.value, value)
 
     def test_config_class(self):
         source = "class C: rate, trials = {}\nclass D(C): pass\ndef f(t): return D.rate"
