@@ -10,7 +10,7 @@ import pathlib
 from collections.abc import Iterator
 from typing import Any
 
-from winnow._dependencies import Dependencies
+from winnow._dependencies import Dependencies, unique_name
 from winnow._inspection import guarded
 
 ENTRIES_MAX = 20
@@ -69,5 +69,9 @@ def _is_data(kind: type, used: Dependencies) -> bool:
 
 def cached_data(used: Dependencies) -> dict[str, Any]:
     """By names that are the same in every process. Another run may have other entries."""
-    return guarded(lambda: {name: one for name, one in _entries(used)
-                            if _is_data(type(one), used)}, default={})
+    found: dict[str, Any] = {}
+    entries: list[tuple[str, Any]] = guarded(lambda: list(_entries(used)), default=[])
+    for name, one in entries:
+        if guarded(_is_data, type(one), used, default=False):
+            found[unique_name(name, found)] = one
+    return found

@@ -195,7 +195,7 @@ class Dependencies:
         return {str(one) for one in (*constants, *self.values.values())
                 if issubclass(type(one), (str, pathlib.PurePath))}
 
-    def _fields(self, value: Any) -> dict[str, Any]:
+    def fields_of(self, value: Any) -> dict[str, Any]:
         """The attributes of an object that consists of nothing else."""
         kind = type(value)
         is_users = self._digester.is_user_class
@@ -207,11 +207,11 @@ class Dependencies:
              depth: int = 0) -> None:
         if place in self.places or len(self.places) >= VARIABLES_MAX:
             return
-        name = self.places[place] = _unused(name, self.values)
+        name = self.places[place] = unique_name(name, self.values)
         if location is not None:
             self.locations[name] = location
         kind = type(value)
-        fields = guarded(self._fields, value, default={}) if depth < ATTRIBUTE_DEPTH_MAX else {}
+        fields = guarded(self.fields_of, value, default={}) if depth < ATTRIBUTE_DEPTH_MAX else {}
         if not 0 < len(fields) <= ATTRIBUTES_MAX:
             self.values[name] = value
             self._digester.digest(value)
@@ -253,7 +253,7 @@ class Dependencies:
                               Location(one, name))
         elif len(self.functions) < FUNCTIONS_MAX:
             name = one.__qualname__.rpartition("<locals>.")[2]
-            self.functions[_unused(name, self.functions)] = one
+            self.functions[unique_name(name, self.functions)] = one
             self._visit_function(one)
 
     def _visit_function(self, function: types.FunctionType) -> None:
@@ -298,7 +298,7 @@ class Dependencies:
                 self._add(name, value, (holder, name, ""), location)
                 self.assigned.add(self.places.get((holder, name, ""), name))
             elif name in uses or self._ranges:
-                fields = guarded(self._fields, value, default={})
+                fields = guarded(self.fields_of, value, default={})
                 parts = _parts_used(value, fields, uses.get(name, []))
                 for part, one in parts.items():
                     key = part[1:-1] if part.startswith("[") else part[1:]
@@ -327,7 +327,7 @@ def knows_bytecode() -> bool:
     return set(used.values) == {"table[read]", "options.read"} and set(used.suggested) == {"bound"}
 
 
-def _unused(name: str, taken: dict[str, Any]) -> str:
+def unique_name(name: str, taken: dict[str, Any]) -> str:
     unused, count = name, 1
     while unused in taken:
         count += 1

@@ -31,6 +31,7 @@ TAG_CHARS_MAX = 8000
 MODULES_MAX = 50
 PARTS_MAX = 100
 PART_DEPTH_MAX = 3
+TUPLE_PARTS_MAX = 10
 COLUMN_ROWS_MAX = 10_000
 HASH_CHARS = 8
 
@@ -159,7 +160,7 @@ class Fingerprint:
                 pending += [one for one in dict.fromkeys(imported) if one not in pending]
 
     def _add_value(self, name: str, value: Any, depth: int) -> None:
-        """Also hashes the parts of dicts, tables and estimators, since trials often set some."""
+        """Also hashes the parts of containers and estimators, since trials often set some."""
         parts = {}
         with contextlib.suppress(Exception):
             if isinstance(value, dict) and len(value) <= PARTS_MAX:
@@ -169,6 +170,10 @@ class Fingerprint:
                 parts = {f"{name}[{key}]": column for key, column in sample.items()}
             elif hasattr(type(value), "get_params"):
                 parts = {f"{name}.{key}": one for key, one in value.get_params().items()}
+            elif type(value) is tuple and len(value) <= TUPLE_PARTS_MAX:
+                parts = {f"{name}[{index}]": one for index, one in enumerate(value)}
+            else:
+                parts = {f"{name}.{key}": one for key, one in self.used.fields_of(value).items()}
             kind = value if isinstance(value, type) else type(value)
             if hasattr(kind, "fit") or hasattr(kind, "forward"):
                 parts[f"type({name})"] = kind.__qualname__  # Training changes the rest.

@@ -164,8 +164,14 @@ class CallRecord:
         inputs = [name for name in variables.differences(earlier["inputs"], now["inputs"])
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
-        inputs += [name for name, digest in now["caches"].items()
-                   if earlier.get("caches", {}).get(name, digest) != digest]
+        cached = [name for name, digest in now["caches"].items()
+                  if earlier.get("caches", {}).get(name, digest) != digest]
+        if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
+            self._driver.warn_once("caches", f"the cached value of {quoted(cached)} has changed "
+                                   "since the interrupted run, whose trials are kept; if that "
+                                   "affects their results, use --new")
+        else:
+            inputs += cached
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
         function = self._arguments["func"]
         unused = unused_members(function, variables.dependencies(function), is_user_file)

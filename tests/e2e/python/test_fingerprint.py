@@ -326,8 +326,8 @@ class FingerprintTest(unittest.TestCase):
 
     @unittest.skipUnless(importlib.util.find_spec("pandas"), "needs pandas")
     def test_table_that_trials_extend(self):
-        source = ("import pandas\ntable = pandas.DataFrame({'a': [K]})\n"
-                  "def f(t):\n table['b'] = t['x']\n return table['a'].sum()")
+        source = ("import pandas\nboth = pandas.DataFrame({'a': [K]}), 1\n"
+                  "def f(t):\n both[0]['b'] = t['x']\n return both[0]['a'].sum()")
         for value, trials in (1, 1), (1, 2), (2, 2):
             best = winnow.minimize(cell(source, value)["f"], UNIT, trials=trials,
                                    home=self.directory / "lab")
