@@ -25,7 +25,8 @@ ATTRIBUTE_DEPTH_MAX = 3
 
 _IGNORED_OPS = frozenset({"NOP", "EXTENDED_ARG", "PUSH_NULL"})
 _STATEMENT_ENDS = ("STORE_", "RETURN_", "POP_TOP")
-_LOADS = ("LOAD_GLOBAL", "LOAD_DEREF")
+GLOBAL_LOADS = ("LOAD_GLOBAL", "LOAD_NAME")  # The body of a class has the second.
+_LOADS = (*GLOBAL_LOADS, "LOAD_DEREF", "LOAD_CLASSDEREF", "LOAD_FROM_DICT_OR_DEREF")
 _ATTRIBUTE_LOADS = ("LOAD_ATTR", "LOAD_METHOD")
 # These describe where a process runs, or are credentials.
 _IGNORED_ENVIRONMENT = re.compile(
@@ -42,26 +43,26 @@ class Location:
 
     def __init__(self, holder: Any, key: str = "cell_contents") -> None:
         self.holder = holder
-        self._key = key
+        self.key = key
         self._is_frame = issubclass(type(holder), types.FrameType)
 
     def get(self) -> Any:
         holder = self.holder
         if self._is_frame or type(holder) is dict:
-            return (holder.f_locals if self._is_frame else holder).get(self._key, MISSING)
+            return (holder.f_locals if self._is_frame else holder).get(self.key, MISSING)
         if issubclass(type(holder), type):
-            return vars(holder).get(self._key, MISSING)
-        return guarded(getattr, holder, self._key, default=MISSING)
+            return vars(holder).get(self.key, MISSING)
+        return guarded(getattr, holder, self.key, default=MISSING)
 
     def set(self, value: Any) -> None:
         if type(self.holder) is dict:
-            self.holder[self._key] = value
+            self.holder[self.key] = value
         elif self._is_frame:
-            self.holder.f_locals[self._key] = value
+            self.holder.f_locals[self.key] = value
             if sys.version_info < (3, 13):  # Until then, f_locals is a copy.
                 ctypes.pythonapi.PyFrame_LocalsToFast(ctypes.py_object(self.holder), 0)
         else:
-            setattr(self.holder, self._key, value)
+            setattr(self.holder, self.key, value)
 
 
 @functools.lru_cache(maxsize=4 * FUNCTIONS_MAX)
@@ -105,7 +106,7 @@ def _module_at_first_sight(name: str) -> Any:
     return sys.modules.get(name)
 
 
-def _environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[str]:
+def environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[str]:
     for index, one in enumerate(code):
         if one.opcode not in dis.hasname or one.argval not in ("environ", "getenv"):
             continue
@@ -116,6 +117,12 @@ def _environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[st
             name = rest[0].argval if rest[0].opname == "LOAD_CONST" else scope.get(rest[0].argval)
             if type(name) is str and not _IGNORED_ENVIRONMENT.fullmatch(name):
                 yield name
+
+
+def defaults_of(function: types.FunctionType) -> dict[str, Any]:
+    names = function.__code__.co_varnames[:function.__code__.co_argcount]
+    return {**dict(zip(reversed(names), reversed(function.__defaults__ or ()))),
+            **(function.__kwdefaults__ or {})}
 
 
 def is_subscript(one: dis.Instruction) -> bool:
@@ -140,11 +147,9 @@ def _parts_used(value: Any, fields: dict[str, Any], uses: list[Instructions]) ->
 
 class Dependencies:
     """Names are the same in every process. Without `ranges`, the variables that only the arguments
-    of suggest calls use are in `suggested` instead of `values`. Globals and cells that hold
-    one of `skipped` are left out."""
+    of suggest calls use are in `suggested` instead of `values`."""
 
-    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True,
-                 skipped: tuple[Any, ...] = ()) -> None:
+    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True) -> None:
         self.values: dict[str, Any] = {}
         self.owners: dict[str, Any] = {}  # objects whose attributes are in `values`
         # Of the values that can be assigned, and of variables that do not exist yet.
@@ -155,7 +160,6 @@ class Dependencies:
         self.imports: list[str] = []  # within functions
         self.words: set[str] = set()  # the global and attribute names in the code
         self._ranges = ranges
-        self._skipped = skipped
         self._digester = Digester(is_user_file, read_data=False)
         self.places: dict[Hashable, str] = {}  # names, by where the variable is stored
         self._visited: dict[int, Any] = {}
@@ -196,12 +200,7 @@ class Dependencies:
                 if issubclass(type(one), (str, pathlib.PurePath))}
 
     def fields_of(self, value: Any) -> dict[str, Any]:
-        """The attributes of an object that consists of nothing else."""
-        kind = type(value)
-        is_users = self._digester.is_user_class
-        is_plain = kind.__name__.endswith("Namespace") or (is_users(kind) and all(
-            is_users(base) or base.__module__ in ("abc", "typing") for base in kind.__mro__[:-1]))
-        return attributes(value) if is_plain else {}
+        return attributes(value) if self._digester.is_plain_class(type(value)) else {}
 
     def _add(self, name: str, value: Any, place: Hashable, location: Location | None = None,
              depth: int = 0) -> None:
@@ -260,15 +259,13 @@ class Dependencies:
         code, scope = function.__code__, function.__globals__
         every, outside = instructions(code)
         self.words.update(one.argval for one in every if one.opcode in dis.hasname)
-        defaults = dict(zip(reversed(code.co_varnames[:code.co_argcount]),
-                            reversed(function.__defaults__ or ())))
-        for name, value in {**defaults, **(function.__kwdefaults__ or {})}.items():
+        for name, value in defaults_of(function).items():
             self._add(name, value, (id(function), name))
         for name, value in attributes(function).items():
             self._add(f"{function.__name__}.{name}", value, (id(function), f".{name}"),
                       Location(function, name))
         self._add_variables(function, every, every if self._ranges else outside)
-        for name in _environment_names(every if self._ranges else outside, scope):
+        for name in environment_names(every if self._ranges else outside, scope):
             self._add(f"${name}", os.environ.get(name), f"${name}")
         for name in imported_names(every, scope.get("__package__")):
             self.imports.append(name)
@@ -280,7 +277,8 @@ class Dependencies:
         scope = function.__globals__
         variables = {one.argval: (id(scope), Location(scope, one.argval)) for one in every
                      if one.opname == "STORE_GLOBAL"
-                     or (one.opname == "LOAD_GLOBAL" and one.argval in scope)}
+                     or (one.opname in GLOBAL_LOADS and one.argval in scope
+                         and (one.opname, one.argval) != ("LOAD_NAME", "__name__"))}
         for name, cell in zip(function.__code__.co_freevars, function.__closure__ or ()):
             variables[name] = (id(cell), Location(cell))
         assigned = {one.argval for one in every if one.opname in ("STORE_GLOBAL", "STORE_DEREF")}
@@ -292,8 +290,6 @@ class Dependencies:
         for name, (holder, location) in variables.items():
             if (value := location.get()) is MISSING:
                 self.locations[f"{name} in {function.__name__}"] = location
-            elif any(value is one for one in self._skipped):
-                continue
             elif name in assigned:
                 self._add(name, value, (holder, name, ""), location)
                 self.assigned.add(self.places.get((holder, name, ""), name))

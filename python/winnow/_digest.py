@@ -165,6 +165,12 @@ class Digester:
             return kind.__dictoffset__ != 0 and kind.__name__ not in vars(builtins)
         return name not in sys.modules or self.is_user_module(sys.modules[name])
 
+    def is_plain_class(self, kind: type) -> bool:
+        """Whether its instances consist of nothing but their attributes."""
+        return kind.__name__.endswith("Namespace") or (self.is_user_class(kind) and all(
+            self.is_user_class(base) or base.__module__ in ("abc", "typing")
+            for base in kind.__mro__[:-1]))
+
     def digest(self, value: Any) -> str:
         self._nodes = 0
         return text_hash(guarded(self._describe, value, default=""))

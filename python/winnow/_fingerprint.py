@@ -25,7 +25,7 @@ from winnow._digest import Digester, TimelessDigester, text_hash
 from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._run_times import TIMES_MAX, NewTime
-from winnow._unused_members import unused_members
+from winnow._unused_members import UnusedMembers
 
 TAG_CHARS_MAX = 8000
 MODULES_MAX = 50
@@ -114,7 +114,7 @@ class Fingerprint:
     def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
         used = self.used = Dependencies(is_users, ranges)
         used.add_function(function)
-        self._unused = unused_members(function, used, is_users)
+        self._function, self._choices = function, list(choices.values())
         for name, value in list(used.suggested.items()):
             if type(value) in (list, tuple, dict):
                 _add_choices(used, name, list(value)[:PARTS_MAX])
@@ -122,10 +122,6 @@ class Fingerprint:
                 used.add_value(name, value)
         for name, objects in choices.items():
             _add_choices(used, name, objects)
-        lists = [one for one in used.suggested.values() if type(one) in (list, tuple)]
-        if self._unused and any(callable(one) for items in (*lists, *choices.values())
-                                for one in items):
-            self._unused = set()  # A choice may lead to them.
         self.words = used.words
         self.strings: set[str] = guarded(used.strings, default=set())
         self.name, root = guarded(_unwrap, function, default=("function", None))
@@ -147,6 +143,10 @@ class Fingerprint:
             value = values[name]
             if type(value) not in (list, dict, set) or value:  # an empty one collects results
                 self._add_value(name, value, 0)
+
+    @functools.cached_property
+    def unused(self) -> UnusedMembers:
+        return UnusedMembers(self._function, self.used, is_users, self._choices)
 
     def _add_modules(self, names: list[str], ranges: bool) -> None:
         """Modules that functions import are hashed whole, since they may not be loaded yet."""
@@ -202,9 +202,10 @@ class Fingerprint:
         code = dict(self.code)
         while True:
             timeless = {name: one for name, one in self._timeless.items() if name in values}
+            read = {name: one for name, one in self.unused.digests.items() if name in values}
             text = json.dumps({"name": self.name[:100], "python": sys.implementation.cache_tag,
                                "root": self.root, "code": code, "values": values,
-                               "timeless": timeless})
+                               "timeless": timeless, "read": read})
             if len(text) <= TAG_CHARS_MAX:
                 return text
             max(values, code, key=len).popitem()
@@ -226,12 +227,13 @@ class Fingerprint:
     def compare(self, tag: str, state: Set[str] = frozenset()) -> tuple[str | None, list[str]]:
         """Returns the name of the stored function if it is another one, and what has changed."""
         stored = json.loads(tag)
-        ignored = {*state, *self._unused, *self._earlier_times(stored)}
+        ignored = {*state, *self.unused.harmless(stored.get("read", {})),
+                   *self._earlier_times(stored)}
         same_python = stored["python"] == sys.implementation.cache_tag
         same_code = same_python and stored["root"] == self.root
         code = [name for name, digest in self.code.items()
                 if same_python and stored["code"].get(name, digest) != digest
-                and name not in self._unused]
+                and name not in self.unused.names]
         changes = ["its code"] if same_python and not same_code else []
         changes += [f"the code of '{name}'" for name in code]
         changes += [f"the value of '{name}'" for name, digest in self.values.items()

@@ -15,7 +15,7 @@ from winnow._digest import TimelessDigester
 from winnow._fingerprint import code_hashes
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
-from winnow._unused_members import unused_members
+from winnow._unused_members import UnusedMembers
 from winnow.optuna_runner import links, sweep_file, timestamps, variables
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify, quoted
@@ -58,6 +58,7 @@ class CallRecord:
         function = self._arguments["func"]
         self._used = variables.dependencies(function, *self._callbacks)
         self.signature = variables.call_signature(self._study, function)
+        self._unused = UnusedMembers(function, variables.dependencies(function), is_user_file)
         self._stamps = timestamps.find(self._driver.started, {**variables.callers_locations(),
                                                               **self._used.locations})
         self._snapshot = Snapshot(self._used, self._study)
@@ -73,6 +74,7 @@ class CallRecord:
         used = variables.dependencies(self._arguments["func"])
         digest = TimelessDigester(is_user_file).digest
         return {**self.signature, "code": code_hashes(used, ranges=True),
+                "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
@@ -173,8 +175,10 @@ class CallRecord:
         else:
             inputs += cached
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
-        function = self._arguments["func"]
-        unused = unused_members(function, variables.dependencies(function), is_user_file)
+        removed = set(earlier.get("unused", ())).difference(now["code"], now["inputs"])
+        unused = self._unused.harmless(earlier.get("read", {})) | removed
+        if "unused" not in earlier:  # Its release did not look into the classes within functions.
+            unused |= now["inputs"].keys() - earlier["inputs"].keys()
         found = {"the code of": [name for name in code if name not in unused],
                  "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),

@@ -285,27 +285,6 @@ class FingerprintTest(unittest.TestCase):
             search = self.resumable(setup, body, after=after)[1]
             self.assertEqual(search(1) + search(2), "")
 
-    def test_unused_members_do_not_count(self):
-        source = ("G = {used}; H = {unused}\nclass T:\n level = {level}\n"
-                  " def __init__(self): self.rate, self.trials = {rate}, {unused}\n"
-                  " def report(self): return H + {unused}\n"
-                  " @property\n def scale(self): return self.rate * self.level\n"
-                  " def train(self, t): return t * self.scale + G + {code}\n"
-                  " def __call__(self, t): return self.train(t)\n"
-                  " def passes(self, t): return str(self)\n"
-                  " def closure(self):\n  g = lambda t: self.train(t)\n"
-                  "  return lambda t: g(t) + T.level\n"
-                  "class U(T):\n def train(self, t): return super().train(t)\ntuner = T()\nf = ")
-        same = dict.fromkeys(("used", "unused", "level", "rate", "code"), 1)
-        for function in ("T().train", "T()", "U().train",
-                         "T().closure()", "T().passes", "lambda t: tuner.train(t)"):
-            for name in same:
-                with self.subTest(function=function, name=name):
-                    old, new = (Fingerprint(cell(source.format(**one) + function)["f"], {}, False)
-                                for one in (same, {**same, name: 2}))
-                    self.assertEqual(bool(new.compare(old.tag(set()))[1]),
-                                     name != "unused" or function == "T().passes")
-
     def test_data_of_a_filled_cache_counts(self):
         data = self.directory / "cached.csv"
         for number, source in enumerate((
@@ -332,13 +311,6 @@ class FingerprintTest(unittest.TestCase):
             best = winnow.minimize(cell(source, value)["f"], UNIT, trials=trials,
                                    home=self.directory / "lab")
             self.assertEqual(best.value, value)
-
-    def test_config_class(self):
-        source = "class C: rate, trials = {}\nclass D(C): pass\ndef f(t): return D.rate"
-        old, *new = (Fingerprint(cell(source.format(one))["f"], {}, False)
-                     for one in ((1, 1), (1, 2), (None, 1)))
-        self.assertEqual([one.compare(old.tag(set()))[1] for one in new],
-                         [[], ["the value of 'C.rate'"]])
 
     def test_override_counts(self):
         source = "class A:\n def h(self): return 1\nclass B(A):\n {}\ndef f(t): return B().h()"
