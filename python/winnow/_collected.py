@@ -10,14 +10,13 @@ import math
 import pathlib
 import re
 import sys
-import traceback
-import types
 from collections.abc import Iterator, Mapping
 from typing import Any
 
 from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
 from winnow._fingerprint import PARTS_MAX, is_users
-from winnow._inspection import guarded
+from winnow._inspection import guarded, user_frames
+from winnow._source import nested_code
 
 # Scripts need these only to add to a variable, or to set it again.
 _WRITING_METHODS = "append", "extend", "add", "update", "clear"
@@ -61,20 +60,8 @@ def current_values(used: Dependencies) -> dict[str, str]:
     return {name: guarded(_describe, value, default="") for name, value in values.items()}
 
 
-def _nested(code: types.CodeType) -> Iterator[types.CodeType]:
-    for one in code.co_consts:
-        if isinstance(one, types.CodeType):
-            yield one
-            yield from _nested(one)
-
-
-def _callers() -> list[types.FrameType]:
-    return [frame for frame, _ in traceback.walk_stack(sys._getframe())
-            if is_users(frame.f_code.co_filename)]
-
-
 def _scopes() -> list[Mapping[str, Any]]:
-    return [scope for frame in _callers() for scope in (frame.f_globals, frame.f_locals)]
+    return [scope for frame in user_frames(is_users) for scope in (frame.f_globals, frame.f_locals)]
 
 
 def _later_code(used: Dependencies) -> Iterator[Instructions]:
@@ -83,13 +70,13 @@ def _later_code(used: Dependencies) -> Iterator[Instructions]:
     called = codes[:1] + [one.__code__ for name, one in used.functions.items()
                           if "." not in name or one.__name__ == "__call__"]
     for code in called:  # It grows by the methods that these name.
-        words = {word for one in (code, *_nested(code)) for word in one.co_names}
+        words = {word for one in (code, *nested_code(code)) for word in one.co_names}
         called += [one for one in codes if one.co_name in words and one not in called]
-    skipped = {*called, *(one for code in called for one in _nested(code))}
-    for frame in _callers():
+    skipped = {*called, *(one for code in called for one in nested_code(code))}
+    for frame in user_frames(is_users):
         yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
         skipped.add(frame.f_code)
-        codes += _nested(frame.f_code)
+        codes += nested_code(frame.f_code)
     for code in set(codes) - skipped:  # Their local variables are others.
         yield [one._replace(argval=None) if "FAST" in one.opname else one
                for one in dis.get_instructions(code)]
@@ -177,9 +164,9 @@ class CollectedResults:
         """A final training may set it first."""
         setters = self._setters(name)
         others = {one.__name__ for one in self._used.functions.values()} | {
-            one.co_name for frame in _callers() for one in _nested(frame.f_code)}
+            one.co_name for frame in user_frames(is_users) for one in nested_code(frame.f_code)}
         before: Instructions = []
-        for code in later[:len(_callers())]:
+        for code in later[:len(user_frames(is_users))]:
             if start := _until(code, setters, others):
                 later = [before + start]
             if start or any(one.argval in others for one in code if one.opcode in dis.hasname):

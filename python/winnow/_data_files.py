@@ -19,7 +19,7 @@ import zlib
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from winnow._run_times import GAP, PROCESS_START, STARTED, NewTime, split_times
+from winnow._run_times import GAP, PROCESS_START, STARTED, NewTime, join_times, split_times
 
 FILES_MAX = 50
 BLOCK_BYTES = 1 << 18
@@ -170,9 +170,7 @@ def earlier_contents(digests: Mapping[str, str]) -> dict[str, bytes]:
         if _times(known) and (modified := modified_time(path)):
             with io.FileIO(path) as file:  # Not the private copy that `open` may give.
                 text, times = _split_content(file.read(2 * SAMPLE_BYTES), modified)
-            for old in _times(known):
-                text = text.replace(GAP, old, 1)
-            content = text.encode("latin-1", "replace")
+            content = join_times(text, _times(known)).encode("latin-1", "replace")
             if times != _times(known) and f"{len(content)} {zlib.crc32(content):x}" in (
                     _alternatives(known)):
                 contents[path] = content

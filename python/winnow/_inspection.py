@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import sys
+import traceback
+import types
 from collections.abc import Callable
 from typing import Any, TypeVar, cast
 
@@ -20,6 +22,12 @@ def guarded(inspect: Callable[..., _T], *args: Any, default: Any) -> _T:
 def instance_dict(value: Any) -> dict[str, Any]:
     """Bypasses __getattr__, with which lazy objects load things."""
     return guarded(lambda: dict(object.__getattribute__(value, "__dict__")), default={})
+
+
+def user_frames(is_user_file: Callable[[str], bool]) -> list[types.FrameType]:
+    """The callers, innermost first."""
+    return [frame for frame, _ in traceback.walk_stack(sys._getframe())
+            if is_user_file(frame.f_code.co_filename)]
 
 
 def module_files(skipped: int = 0) -> dict[str, str]:

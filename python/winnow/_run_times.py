@@ -80,6 +80,11 @@ def split_times(text: str, first: int, last: int) -> tuple[str, list[str]]:
     return (GAP.join([*parts, text[end:]]), times) if len(times) <= TIMES_MAX else (text, [])
 
 
+def join_times(text: str, times: list[str]) -> str:
+    """Fills the gaps that `split_times` has left."""
+    return functools.reduce(lambda filled, one: filled.replace(GAP, one, 1), times, text)
+
+
 def is_clock_reading(started: int, value: Any) -> bool:
     """Objectives use these to print how long they have run. An integer is a setting."""
     if type(value) is datetime.datetime:

@@ -71,7 +71,7 @@ class ResumedStudies:
         return math.inf
 
     def keep_timestamped_attrs(self, optuna: Any) -> None:
-        """Such as the directory of the models, which the setup has named anew."""
+        """Such as the directory of the models, to which the setup has given a new name."""
         set_user_attr = optuna.Study.set_user_attr
 
         @functools.wraps(set_user_attr)

@@ -10,17 +10,13 @@ from collections.abc import Callable
 from typing import Any
 
 from winnow._digest import text_hash
-from winnow._run_times import GAP, STARTED, split_times
+from winnow._run_times import GAP, STARTED, join_times, split_times
 from winnow.optuna_runner.state import Run
 from winnow.optuna_runner.variables import call_site
 
 # Their first argument is a path or a URL.
 _CLASSES = ("RDBStorage", "JournalFileStorage", "JournalFileBackend", "JournalFileOpenLock",
             "JournalFileSymlinkLock")
-
-
-def _fill(pattern: str, times: list[str]) -> str:
-    return functools.reduce(lambda text, one: text.replace(GAP, one, 1), times, pattern)
 
 
 def _can_open(storage: str) -> bool:
@@ -71,7 +67,7 @@ class StudyNames:
             if site == first_site and position != first_position:  # A new round, in the same time.
                 self._times.pop(text, None)
             self._uses.append([position, self._hash(text, times), self._times.get(text, times)])
-        earlier = _fill(pattern, self._times.get(text, times))
+        earlier = join_times(pattern, self._times.get(text, times))
         self.has_replaced |= earlier != text
         return earlier
 

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 import itertools
 import os
-import sys
 import types
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 from winnow._dependencies import VARIABLES_MAX, Dependencies, Location
 from winnow._digest import Digester
-from winnow._inspection import guarded
+from winnow._inspection import guarded, user_frames
 from winnow.optuna_runner.script import is_user_file
 
 ITEMS_MAX = 256
@@ -64,24 +63,16 @@ def differences(first: Mapping[str, str], second: Mapping[str, str]) -> list[str
     return sorted(name for name in {*first, *second} if first.get(name) != second.get(name))
 
 
-def _user_frames() -> Iterator[types.FrameType]:
-    frame: types.FrameType | None = sys._getframe()
-    while frame is not None:
-        if is_user_file(frame.f_code.co_filename):
-            yield frame
-        frame = frame.f_back
-
-
 def call_site() -> list[str]:
     """The lines of the user's code that are running, innermost first."""
     return [f"{os.path.basename(frame.f_code.co_filename)}:{frame.f_lineno}"
-            for frame in _user_frames()]
+            for frame in user_frames(is_user_file)]
 
 
 def callers_locations() -> dict[str, Location]:
     """Their names start with a digit, unlike those of a function's variables."""
     return {f"{depth} {name}": Location(frame, name)
-            for depth, frame in enumerate(_user_frames(), 1)
+            for depth, frame in enumerate(user_frames(is_user_file), 1)
             for name in list(frame.f_locals) if not name.startswith("__")}
 
 
