@@ -10,6 +10,7 @@ import math
 import pathlib
 import re
 import sys
+import types
 from collections.abc import Iterator, Mapping
 from typing import Any
 
@@ -17,6 +18,10 @@ from winnow._dependencies import MISSING, Dependencies, Instructions, instructio
 from winnow._fingerprint import PARTS_MAX, is_users
 from winnow._inspection import guarded, user_frames
 from winnow._source import nested_code
+
+# Of a list or a tuple such as `best = [loss, model]`.
+RECORD_ITEMS_MAX = 3
+SHOWN_MAX = 5
 
 # Scripts need these only to add to a variable, or to set it again.
 _WRITING_METHODS = "append", "extend", "add", "update", "clear"
@@ -51,28 +56,44 @@ def _describe(value: Any) -> str:
     return f"{kind.__name__} at {id(value)}"
 
 
-def current_values(used: Dependencies) -> dict[str, str]:
+def variables(used: Dependencies) -> dict[str, Any]:
     values = {**used.values, **{name: one.get() for name, one in used.locations.items()}}
     for name, value in list(values.items()):
         if type(value) is dict and len(value) <= PARTS_MAX:
             values.update((f"{name}[{key}]", one) for key, one in list(value.items())
                           if type(key) is str)
-    return {name: guarded(_describe, value, default="") for name, value in values.items()}
+        elif type(value) is list and len(value) <= RECORD_ITEMS_MAX:
+            values.update((f"{name}[{index}]", one) for index, one in enumerate(value))
+    return values
+
+
+def current_values(used: Dependencies) -> dict[str, str]:
+    return {name: guarded(_describe, one, default="") for name, one in variables(used).items()}
+
+
+def listed(names: list[str]) -> str:
+    return ", ".join(f"'{name}'" for name in names[:SHOWN_MAX])
 
 
 def _scopes() -> list[Mapping[str, Any]]:
     return [scope for frame in user_frames(is_users) for scope in (frame.f_globals, frame.f_locals)]
 
 
-def _later_code(used: Dependencies) -> Iterator[Instructions]:
-    """The rest of the callers, and their functions that the trials do not call."""
+def _called_code(used: Dependencies) -> list[types.CodeType]:
+    """Without the methods that only a library might call, since the script may call them too."""
     codes = [one.__code__ for one in used.functions.values()]
     called = codes[:1] + [one.__code__ for name, one in used.functions.items()
                           if "." not in name or one.__name__ == "__call__"]
     for code in called:  # It grows by the methods that these name.
         words = {word for one in (code, *nested_code(code)) for word in one.co_names}
         called += [one for one in codes if one.co_name in words and one not in called]
-    skipped = {*called, *(one for code in called for one in nested_code(code))}
+    return called
+
+
+def _later_code(used: Dependencies) -> Iterator[Instructions]:
+    """The rest of the callers, and their functions that the trials do not call."""
+    codes = [one.__code__ for one in used.functions.values()]
+    skipped = {one for code in _called_code(used) for one in (code, *nested_code(code))}
     for frame in user_frames(is_users):
         yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
         skipped.add(frame.f_code)
@@ -90,7 +111,7 @@ def _uses(name: str, code: Instructions, counts_dict: bool = False) -> Iterator[
         if not one.opname.endswith(_SCOPES):
             continue
         names = one.argval if type(one.argval) is tuple else (one.argval,)  # One may load two.
-        has_key = not key or after.argval == key or (counts_dict and not is_subscript(last))
+        has_key = not key or str(after.argval) == key or (counts_dict and not is_subscript(last))
         if variable.rpartition(".")[2] in names and has_key:
             yield ("LOAD" in one.opname and after.argval not in _WRITING_METHODS
                    and last.opname != "STORE_SUBSCR" and before.argval != "len")
@@ -188,3 +209,10 @@ class CollectedResults:
         return [name for name in names if self.initial[name].startswith("empty") and any(
             any(_uses(name, instructions(one.__code__)[0]))
             for one in self._used.functions.values())]
+
+    def is_carried_over(self, name: str) -> bool:
+        """Whether trials read what earlier ones have left, and do not just assign it first."""
+        uses = [found for code in _called_code(self._used)
+                if (found := list(_uses(name, instructions(code)[0])))]
+        return any(map(any, uses)) and (
+            self.initial[name].startswith("empty") or all(found[0] for found in uses))

@@ -26,6 +26,7 @@ from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._study_choice import open_study
 from winnow._trial import Catch, Objective, Pruning, Trial
 from winnow._warn import warn
+from winnow._worker_variables import WorkerVariables
 from winnow._workers import POLL_S, CallingThread, Outcome, Processes, Task, Threads, Workers
 
 # Polling interval while other processes run the last trials.
@@ -57,10 +58,10 @@ class Options:
 class _Run:
     """One call of optimize. It asks and tells, and its workers call the function."""
 
-    def __init__(self, study: Study, workers: Workers, options: Options,
-                 check: FunctionCheck) -> None:
-        self._study = study
-        self._workers = workers
+    def __init__(self, task: Task, options: Options, check: FunctionCheck) -> None:
+        self._study = task.study
+        self._workers = _workers(task, options)
+        self._variables = task.variables
         self._options = options
         self._check = check
         self._progress = Progress(options.budget, options.n_trials, options.progress)
@@ -117,6 +118,8 @@ class _Run:
             self._gave_up, self._last_cause = True, outcome.cause
         self._count_ranges(trial, outcome.ranges)
         self._study._warn_of_modified_choices(trial, isinstance(self._workers, Threads))
+        if self._variables is not None:
+            self._variables.check(outcome.changes)
         if outcome.warn:
             warn(f"trial {trial.number} failed: {outcome.cause}")
         if self._options.collect_garbage:
@@ -200,10 +203,12 @@ def optimize(study: Study, function: Objective, options: Options) -> None:
     if options.check_function and (message := check.time_notice()):
         print(f"winnow: {message}", file=sys.stderr)
     catch = (options.catch,) if isinstance(options.catch, type) else tuple(options.catch)
+    variables = (WorkerVariables(check.fingerprint.used, options.jobs)
+                 if options.processes and options.check_function else None)
     task = Task(study, function, catch, Pruning("should_prune" in check.fingerprint.words),
-                ReadObserver(named_files(check.fingerprint.strings)))
+                ReadObserver(named_files(check.fingerprint.strings)), variables)
     study._stopped = False
-    run = _Run(study, _workers(task, options), options, check)
+    run = _Run(task, options, check)
     check.around_trials(run.run, checks_variables=options.check_function)
     if options.check_function and (message := check.after(called=run.started > 0)):
         warn(message)

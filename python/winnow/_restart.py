@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import Any
 
 from winnow._best_so_far import BestSoFar
-from winnow._collected import CollectedResults, current_values
+from winnow._collected import CollectedResults, current_values, listed
 from winnow._data_files import FILES_MAX, file_time, starts_with
 from winnow._fingerprint import Fingerprint
 from winnow._run_times import NewTime
@@ -22,7 +22,6 @@ from winnow._warn import warn
 
 VARIABLES_TAG = "python.changed_variables"  # With their initial values.
 OUTPUTS_TAG = "python.first_outputs"  # With their sizes.
-SHOWN_MAX = 5
 
 # The function's variables after its last trial in this process, by the study's id.
 _last_values: dict[str, dict[str, str]] = {}
@@ -33,8 +32,7 @@ def _notify(message: str) -> None:
 
 
 def _not_restored(names: list[str]) -> str:
-    shown = ", ".join(f"'{name}'" for name in names[:SHOWN_MAX])
-    return f"what the earlier trials put into {shown} is not restored"
+    return f"what the earlier trials put into {listed(names)} is not restored"
 
 
 class Restart:

@@ -20,6 +20,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
 from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_trees, terminate_self
+from winnow._inspection import guarded
 from winnow._interrupts import restore_handlers
 from winnow._program import WinnowError
 from winnow._reads import ReadObserver
@@ -27,6 +28,7 @@ from winnow._space import Param
 from winnow._study import Study
 from winnow._trial import Catch, Objective, Pruning, Trial, is_pruning
 from winnow._values import NoResult
+from winnow._worker_variables import WorkerVariables
 
 # How often parent and worker check that the other is alive.
 POLL_S = 0.2
@@ -47,6 +49,7 @@ class Outcome:
     tags: dict[str, str] = dataclasses.field(default_factory=dict)
     ranges: dict[str, Param] = dataclasses.field(default_factory=dict)  # as suggested, in order
     opened: list[str] = dataclasses.field(default_factory=list)  # data files
+    changes: dict[str, bool] = dataclasses.field(default_factory=dict)  # see WorkerVariables
 
 
 @dataclasses.dataclass
@@ -56,6 +59,7 @@ class Task:
     catch: Catch
     pruning: Pruning
     reads: ReadObserver
+    variables: WorkerVariables | None
 
     def evaluate(self, trial: Trial) -> Outcome:
         trial._pruning = self.pruning
@@ -214,6 +218,8 @@ def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int,
             declared = set(trial.params)
             outcome = task.evaluate(trial)
             outcome.error = _portable(outcome.error, trial)
+            if task.variables is not None:
+                outcome.changes = guarded(task.variables.changes, trial, default={})
             suggested = {name: trial.params[name] for name in trial if name not in declared}
             pipe.send((outcome, _pickled(suggested), _pickled(trial.user_attrs),
                        task.study._stopped))

@@ -8,6 +8,7 @@ import importlib.util
 import io
 import os
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -284,6 +285,22 @@ class FingerprintTest(unittest.TestCase):
                                    ("m = {'x': 0, 'y': 1}", "m.update(t)", "str(m['y'])")):
             search = self.resumable(setup, body, after=after)[1]
             self.assertEqual(search(1) + search(2), "")
+
+    def test_variables_of_worker_processes(self):
+        for setup, body, after, name in (
+                ("b = 9", "if loss < b: b = loss; save('BEST', loss)", "", "b"),
+                ("b = [1e999]", "if loss < b[0]: b[0] = loss", "", "b[0]"),
+                ("b = {'a': 9}", "if loss < b['a']: b.update(a=loss)", "", "b[a]"),
+                ("m = []", "m.append(loss); min(m)", "", "m"),
+                ("m = None", "m = object()", "str(m)", "m"),
+                ("m = []", "m.append(loss)", "", None),
+                ("m = None", "if m is None: m = list(range(99))", "", None),
+                ("m = {'x': 0}", "m.update(t); str(m['x'])", "", None),
+                ("b = 0", "b = 2 * loss; str(b)", "", None)):
+            with self.subTest(body):
+                said = self.resumable(setup, body, after=after)[1](4, jobs=2, processes=True)
+                self.assertEqual(re.findall("trials change '(.*?)', but", said),
+                                 [name] if name else [])
 
     def test_data_of_a_filled_cache_counts(self):
         data = self.directory / "cached.csv"
