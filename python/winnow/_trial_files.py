@@ -48,12 +48,16 @@ def backup_path(directory: str, path: str) -> str:
 def copy_file(source: str, target: str) -> bool:
     """With its modification time. Leaves no partial file, and room on the disk for trials."""
     directory, name = os.path.split(target)
-    partial = os.path.join(directory, f".{name}.partial")
+    partial = os.path.join(directory, f".{name}.{os.urandom(4).hex()}.partial")
     try:
         os.makedirs(directory, exist_ok=True)
-        if 2 * os.path.getsize(source) > shutil.disk_usage(directory).free:
+        before = os.stat(source)
+        if 2 * before.st_size > shutil.disk_usage(directory).free:
             return False
-        os.replace(shutil.copy2(source, partial), target)
+        shutil.copy2(source, partial)
+        if modified_time(source) != before.st_mtime:  # Another process is replacing it.
+            return False
+        os.replace(partial, target)
     except OSError:
         return False
     finally:
@@ -114,6 +118,9 @@ class TrialFiles:
         start = max((row["start_time"] for row in self._trials if row["state"] == "finished"),
                     default=0) - FILE_CLOCK_LAG_MS
         return [path for path in paths if 0 < 1000 * self._files.get(path, 0) < start]
+
+    def is_unchanged(self, path: str) -> bool:
+        return modified_time(path) == self._files.get(path)
 
     def trial_count(self) -> int:
         return len(self._trials)

@@ -12,6 +12,7 @@ import re
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
 import unittest
 import unittest.mock
@@ -248,6 +249,27 @@ class FingerprintTest(unittest.TestCase):
                     self.assertRegex(search(4), "trial 0 is still .* replaced '[^']*/best';")
                     self.assertEqual([one.read_text() for one in out.glob("lab/**/best")], ["0.5"])
                 self.assertEqual((search(5), list(out.glob("lab/model-backup*"))), ("", []))
+
+    def test_backup_outlasts_another_process(self):
+        (self.directory / "tune.py").write_text(textwrap.dedent("""
+            import pathlib, subprocess, sys, time, winnow
+            best = 9
+            def f(t):
+                global best
+                if t.number == 1:
+                    subprocess.run([sys.executable, "tune.py", "0"], check=True)
+                if t.number < best:
+                    best = t.number
+                    pathlib.Path("model").write_text(str(best))
+                time.sleep(0.02)
+                return t.number
+            with winnow.Study({"x": winnow.uniform(0, 1)}, home="lab") as study:
+                study.optimize(f, n_trials=int(sys.argv[1]))"""))
+        for _ in range(2):
+            said = subprocess.run([sys.executable, "tune.py", "1"], cwd=self.directory, check=True,
+                                  env={**os.environ, "PYTHONPATH": MODULE}, capture_output=True)
+        self.assertIn(b"replaced 'model'", said.stderr)
+        self.assertEqual([one.read_text() for one in self.directory.glob("lab/**/model")], ["0"])
 
     def test_interrupted_trial_replaces_the_best_model(self):
         out, search = self.resumable("b = 9", "if loss < b: b = loss; save('BEST', loss)\n"
