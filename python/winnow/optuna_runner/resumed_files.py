@@ -3,6 +3,7 @@
 run. That has made them already, and its trials have added to those files since."""
 from __future__ import annotations
 
+import atexit
 import contextlib
 import filecmp
 import functools
@@ -10,10 +11,12 @@ import math
 import os
 import shutil
 import sys
+import time
 from typing import Any
 
 from winnow._data_files import changed_data, file_time, modified_time
 from winnow._reads import ReadObserver
+from winnow._run_times import STARTED, split_times
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.generated_files import GeneratedFiles
 from winnow.optuna_runner.script import CannotResume, quoted
@@ -55,6 +58,7 @@ class ResumedFiles:
         files.exempt = (os.path.realpath(os.path.join(home, "optuna")),)
         files.protect(self._private, is_driver_host=True)
         self.is_active = True
+        atexit.register(self._remove_unused_directories, os.getpid())
 
     def exempt_journals(self, optuna: Any) -> None:
         """A journal storage reads back what it appends."""
@@ -169,6 +173,13 @@ class ResumedFiles:
     def created(self) -> list[str]:
         """New files are not held back, since other programs may need them."""
         return sorted(map(os.path.relpath, filter(os.path.isfile, installed_files().created)))
+
+    def _remove_unused_directories(self, pid: int) -> None:
+        """Those that the repeated setup has named by the time, and that have stayed empty."""
+        for path in sorted(installed_files().created, reverse=True):
+            if os.getpid() == pid and split_times(path, STARTED, int(time.time()))[1]:
+                with contextlib.suppress(OSError):
+                    os.rmdir(path)
 
     def discard(self) -> None:
         self.check_backups()

@@ -143,6 +143,20 @@ def names_with_the_time_are_kept(lab):
           dict.fromkeys(["a0", "a1", "a2", "b0", "b1", "b2", "final"], b"\n"))
 
 
+def no_empty_directory_is_left(lab):
+    write(lab, """
+        os.makedirs(f"runs/{time.time()}/plots")
+        def objective(trial):
+            interrupt("once")
+            return float(open("data").read())
+        optuna.create_study().optimize(objective, n_trials=2)
+    """)
+    for data, status in ("1", 130), ("2", 2), ("1", 0):
+        lab.write("work/data", data)
+        tune(lab, status=status)
+        equal(len(os.listdir(lab.path("work", "runs"))), 1)
+
+
 def edits_stop_it(lab):
     write(lab, """
         config = json.load(open("config.json"))
@@ -273,6 +287,22 @@ def a_late_error_keeps_the_trials(lab):
     equal(len(lab.json("ls")), 2, "sweeps")
 
 
+def a_late_error_in_a_tuner_keeps_the_trials(lab):
+    script = """
+        class Tuner:
+            def __init__(self, config): self.config = config
+            def objective(self, trial): return self.config["value"]
+            def {method}(self): print(1 / self.config["top"])
+        tuner = Tuner(dict(value={value}, top={top}))
+        optuna.create_study().optimize(tuner.objective, n_trials=2)
+        tuner.report()
+    """
+    for method, value, top in ("reprot", 1, 0), ("reprot", 2, 0), ("report", 2, 1):
+        write(lab, script.format(method=method, value=value, top=top))
+        tune(lab, status=1 - top)
+        equal(len(lab.json("ls")), value, "sweeps")
+
+
 def saved_work_may_be_skipped(lab):
     check_exact(lab, """
         for fold in range(3):
@@ -375,4 +405,5 @@ else:
          appended_lines_are_not_repeated, later_lines_are_never_removed,
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
-         a_large_variable_is_not_copied)
+         a_large_variable_is_not_copied, no_empty_directory_is_left,
+         a_late_error_in_a_tuner_keeps_the_trials)
