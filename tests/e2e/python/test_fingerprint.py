@@ -309,6 +309,7 @@ class FingerprintTest(unittest.TestCase):
             self.assertEqual(search(1) + search(2), "")
 
     def test_variables_of_worker_processes(self):
+        warnings.simplefilter("ignore", DeprecationWarning)  # Of forking, if pandas has threads.
         for setup, body, after, name in (
                 ("b = 9", "if loss < b: b = loss; save('BEST', loss)", "", "b"),
                 ("b = [1e999]", "if loss < b[0]: b[0] = loss", "", "b[0]"),
