@@ -119,11 +119,11 @@ class ObjectFlow:
         if descriptor in (property, functools.cached_property) and owner is not kind:
             getter = member.fget if descriptor is property else member.func
             return self.call(getter, Arguments([[owner]], {}))
-        if descriptor is types.MemberDescriptorType or member is object.__init__:
+        if issubclass(descriptor, types.MemberDescriptorType) or member is object.__init__:
             return []
         if not hasattr(descriptor, "__get__"):
             return [member]
-        if descriptor is types.FunctionType or hasattr(descriptor, "cache_info"):
+        if issubclass(descriptor, types.FunctionType) or hasattr(descriptor, "cache_info"):
             return [member if owner is kind else self._method(member, owner)]
         return self.escape([owner])
 

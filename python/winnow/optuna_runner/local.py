@@ -127,6 +127,7 @@ class LocalTrials:
         self._writer = writer
         self._codec = codec.Codec(arguments["func"])
         self._reads = ReadObserver(job.get("named", ()))
+        self.started: set[int] = set()  # The indexes of those that ran in the driver.
 
     def _run_in_worker(self, trials: SeparateTrials, names: set[str]) -> int:
         """The agent does not see a worker's writes. `names` reveal most of native code's."""
@@ -193,6 +194,7 @@ class LocalTrials:
         """Completes and stores the entry, and returns the exit status."""
         if objective.cancel_if_stopped(entry["index"], self._files):
             return 0
+        self.started.add(entry["index"])
         entry["params"] = agent.proposed_values()
         with self._driver.supervisor.running(self._files, entry), self._output.interruptible(trial):
             with _watching_interrupts(sweep, trial) as check:

@@ -21,6 +21,7 @@ import optuna
 from optuna.progress_bar import _ProgressBar
 from optuna.trial import TrialState
 
+from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
@@ -83,6 +84,7 @@ class OptimizeCall:
         self._warnings = TrialWarnings(driver, study, arguments["func"], self._call)
         self._place = Place.REPLAY
         self._keeps_generators = False
+        self._quickly_saved: int | None = None  # The count, if the snapshot may lack variables.
 
     def is_in_objective(self) -> bool:
         return objective.is_running()
@@ -217,7 +219,21 @@ class OptimizeCall:
             "generators": seeds.get_state() if self._keeps_generators else None}
 
     def _save(self, is_last: bool) -> None:
-        self._call.save(self._state(), is_last)
+        with uninterrupted() if is_last else contextlib.nullcontext():
+            self._call.save(self._state(), is_last)
+        self._quickly_saved = None if is_last else self._count
+
+    @contextlib.contextmanager
+    def _completing_snapshot(self, local: LocalTrials, sweep: _Sweep) -> Iterator[None]:
+        """Also after an interruption, unless that has cut a trial or its callbacks short."""
+        try:
+            yield
+        except BaseException:
+            if self._count and self._quickly_saved == self._count and local.started <= sweep.seen:
+                self._save(is_last=True)
+            raise
+        self._share_attrs(sweep.files)
+        self._save(is_last=True)
 
     # ---- resuming ----
 
@@ -226,7 +242,8 @@ class OptimizeCall:
         for entry in sweep.files.results():
             self._started = time.monotonic() - entry["elapsed"]
             if self._count < self._call.progress["count"]:
-                self._store(entry, sweep)
+                self._warnings.check_stored(self._store(entry, sweep),
+                                            f"{sweep.files.name}/{entry['index']}")
                 self._progress.update(entry["elapsed"], study)
             else:
                 sweep.unhandled.append(entry)
@@ -357,9 +374,10 @@ class OptimizeCall:
             self._choose_place()
             if not sweep.job.get("delegates"):
                 self._place, self._keeps_generators = Place.REPLAY, False
-            self._check_end(self._launch(sweep), files.name)
-            self._share_attrs(files)
-            self._save(is_last=True)
+            local = LocalTrials(self._driver, self._study, self._arguments, sweep.job, files,
+                                sweep.writer)
+            with self._completing_snapshot(local, sweep):
+                self._check_end(self._launch(sweep, local), files.name)
         sweep.writer.fail_running()
         files.mark("ended")
         files.unmark("stop")  # `winnow reproduce` must be able to run a trial.
@@ -383,11 +401,9 @@ class OptimizeCall:
         else:  # Not in the stored job, because `confirm` and `reproduce` must not prune.
             sweep.job["uses_script_pruner"] = True
 
-    def _launch(self, sweep: _Sweep) -> SweepDriver:
+    def _launch(self, sweep: _Sweep, local: LocalTrials) -> SweepDriver:
         files = sweep.files
         self._choose_pruner(sweep)
-        local = LocalTrials(self._driver, self._study, self._arguments, sweep.job, files,
-                            sweep.writer)
         with contextlib.ExitStack() as stack:
             # Otherwise quick trials would run ahead of a callback or an error that ends the study.
             if self._options.pool is None:

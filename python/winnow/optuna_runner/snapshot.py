@@ -8,6 +8,7 @@ has a pickle of each changed one, then a pickled index, and finally the offset o
 from __future__ import annotations
 
 import collections
+import itertools
 import math
 import os
 import pickle
@@ -24,6 +25,7 @@ from winnow.optuna_runner.script import CannotResume, is_user_file
 TIME_SHARE_MAX = 0.02
 CHECK_S_MAX = 0.0002
 SAVE_S_MAX = 0.05
+OUTLINE_ITEMS_MAX = 200
 OFFSET_BYTES = 8
 UNPICKLABLE = "cannot be pickled"
 
@@ -51,6 +53,17 @@ def _overwrite(target: Any, source: Any) -> None:
             object.__setattr__(target, name, value)
 
 
+def _outline(value: Any) -> list[int]:
+    """The ids and lengths in nested collections. They show most changes without reading data."""
+    items, lengths = [value], []
+    for one in items:
+        if issubclass(type(one), (dict, list, set, collections.deque)):
+            lengths.append(len(one))
+            items += itertools.islice(one.values() if isinstance(one, dict) else one,
+                                      OUTLINE_ITEMS_MAX - len(items))
+    return [*map(id, items), *lengths]
+
+
 class _Variable:
     def __init__(self, used: Dependencies, name: str, digester: Digester) -> None:
         self._location: Location | None = used.locations.get(name)
@@ -59,6 +72,7 @@ class _Variable:
         self.initial = used.owners.get(name, used.values.get(name, MISSING))
         self.digest = self.digest_of(self.initial)
         self.has_changed = False
+        self._outline: list[int] = []
         self.cost_s = self.visited_at = 0.0
 
     def digest_of(self, value: Any) -> str:
@@ -69,10 +83,13 @@ class _Variable:
         return self.initial if self._location is None else self._location.get()
 
     def is_due(self) -> bool:
-        return self.cost_s <= max(SAVE_S_MAX if self.has_changed else CHECK_S_MAX,
-                                  TIME_SHARE_MAX * (time.monotonic() - self.visited_at))
+        if self.cost_s <= max(SAVE_S_MAX if self.has_changed else CHECK_S_MAX,
+                              TIME_SHARE_MAX * (time.monotonic() - self.visited_at)):
+            return True
+        return not self.has_changed and guarded(_outline, self.get(), default=[]) != self._outline
 
     def check(self) -> None:
+        self._outline = guarded(_outline, self.get(), default=[])
         self.has_changed = self.has_changed or self.get() is not self.initial or (
             not issubclass(type(self.initial), _CONSTANTS)
             and self.digest_of(self.initial) != self.digest)
@@ -149,11 +166,13 @@ class Snapshot:
     def save(self, path: str, progress: dict[str, Any], is_last: bool) -> list[str]:
         """Returns the changed variables that cannot be pickled."""
         with open(path + ".new", "wb") as file:
-            saved = self._write_changed(file, is_last)
+            # Before any trial, a check would only put off the one after the first.
+            saved = self._write_changed(file, is_last) if is_last or progress["count"] else {}
             index = {**progress, "variables": saved}
             file.write(pickle.dumps(index) + file.tell().to_bytes(OFFSET_BYTES, "big"))
         os.replace(file.name, path)
-        return [name for name, entry in saved.items() if entry is UNPICKLABLE]
+        return [type(self._variables[name].initial).__name__ if name == "self" else name
+                for name, entry in saved.items() if entry is UNPICKLABLE]
 
     def _restore(self, path: str, name: str, digest: str, is_in_place: bool, offset: int) -> None:
         variable = self._variables.get(name)

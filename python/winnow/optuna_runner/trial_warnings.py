@@ -31,7 +31,7 @@ _TEXTS = {
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
-               "not see that. Use {for_driver}, or trial.set_user_attr for results",
+               "not see that. Use --new {for_driver}, or trial.set_user_attr for results",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "
@@ -81,6 +81,10 @@ class TrialWarnings:
             if result.get(name, real := getattr(trial, name)) != real:
                 warn_once(name, f"trial.{name} was {result[name]} in the objective, but is {real} "
                           "in the storage, to which other trials were added")
+
+    def check_stored(self, result: dict[str, Any], reference: str) -> None:
+        """A resume cannot restore what the driver never had."""
+        self.warn("outputs", result.get("warnings", {}).get("outputs", []), reference)
 
     def check_shared_files(self, result: dict[str, Any], reference: str) -> None:
         """For trials that run concurrently."""

@@ -376,6 +376,41 @@ def delayed_records_are_not_removed(lab):
     equal(lab.lines("work/log")[:2], ["0", "1"])
 
 
+def a_late_change_of_a_large_variable_comes_back(lab):
+    check_exact(lab, """
+        class Interrupting(list):
+            def __reduce__(self):  # Between two trials.
+                if len(self) == 4 and not os.path.exists("../between"):
+                    os.mkdir("../between")
+                    os.kill(os.getpid(), 2)
+                    time.sleep(0.5)
+                return Interrupting, (list(self),)
+        models, table, seen = {"old": np.ones(4_000_000)}, np.ones(4_000_000), Interrupting()
+        def objective(trial):
+            if trial.number == 1: models["old"] = 1
+            if trial.number == 2: interrupt("killed", 9)
+            if trial.number == 3: table[0] = 2
+            seen.append(trial.number)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=4)
+        print(models, table[0], seen)
+    """, interruptions=2)
+
+
+def lost_variables_are_named_again(lab):
+    write(lab, """
+        results = []
+        def objective(trial):
+            results.append(trial.number)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
+        print(results[1])
+    """)
+    for options in (), ("--slots", "1"):
+        equal(tune(lab, *options, status=1)[2].count("Use --new --slots 1"), 1)
+    equal(tune(lab, "--new", "--slots", "1")[1], "1\n")
+
+
 def a_large_variable_is_not_copied(lab):
     write(lab, """
         import tracemalloc
@@ -406,4 +441,5 @@ else:
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_large_variable_is_not_copied, no_empty_directory_is_left,
-         a_late_error_in_a_tuner_keeps_the_trials)
+         a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
+         lost_variables_are_named_again)
