@@ -6,12 +6,13 @@ from __future__ import annotations
 import argparse
 import collections
 import dis
+import itertools
 import math
 import pathlib
 import re
 import sys
 import types
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
 from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
@@ -56,7 +57,7 @@ def _describe(value: Any) -> str:
     return f"{kind.__name__} at {id(value)}"
 
 
-def variables(used: Dependencies) -> dict[str, Any]:
+def _variables(used: Dependencies) -> dict[str, Any]:
     values = {**used.values, **{name: one.get() for name, one in used.locations.items()}}
     for name, value in list(values.items()):
         if type(value) is dict and len(value) <= PARTS_MAX:
@@ -68,7 +69,17 @@ def variables(used: Dependencies) -> dict[str, Any]:
 
 
 def current_values(used: Dependencies) -> dict[str, str]:
-    return {name: guarded(_describe, one, default="") for name, one in variables(used).items()}
+    return {name: guarded(_describe, one, default="") for name, one in _variables(used).items()}
+
+
+def _has_score(value: Any, params: Mapping[str, Any]) -> bool:
+    """A parameter, a flag, or data that is loaded once is the same in any process."""
+    parts = value[:RECORD_ITEMS_MAX] if type(value) is tuple else [value]
+    if issubclass(type(value), dict):
+        parts = [one for key, one in itertools.islice(value.items(), PARTS_MAX) if type(key) is str]
+    return any(type(one) is not bool and hasattr(type(one), "__float__")
+               and getattr(one, "ndim", 0) == 0
+               and all(one is not param for param in params.values()) for one in parts)
 
 
 def listed(names: list[str]) -> str:
@@ -142,6 +153,13 @@ class CollectedResults:
         return {name: value for name, value in self.initial.items()
                 if now.get(name) != value and " at " not in value}
 
+    def changed_scores(self, params: Mapping[str, Any]) -> dict[str, bool]:
+        """For each changed variable, whether it may hold scores. `params` are the last trial's."""
+        values = _variables(self._used)
+        return {name: initial == "empty list"
+                or guarded(_has_score, values.get(name), params, default=False)
+                for name, initial in self.changed().items()}
+
     def reset_since(self, changed: Mapping[str, str]) -> list[str]:
         """Given the result of `changed` in an earlier run. The script may have restored some."""
         return [name for name, value in changed.items() if self.initial.get(name) == value]
@@ -198,12 +216,12 @@ class CollectedResults:
         return any(next(_uses(alias, code, counts_dict), False)
                    for alias in {name, *self._aliases(name)} for code in later)
 
-    def needed_later(self, names: list[str]) -> list[str]:
+    def needed_later(self, names: list[str], caches: Container[str] = ()) -> list[str]:
         """A notebook's next cell may need any, though a number alone is hardly a result."""
         later = list(_later_code(self._used)) if names else []
         is_interactive = hasattr(sys, "ps1")
-        return [name for name in names
-                if self._is_read(name, later) or (is_interactive and not self.is_number(name))]
+        return [name for name in names if self._is_read(name, later)
+                or (is_interactive and name not in caches and not self.is_number(name))]
 
     def lists_read_by_trials(self, names: list[str]) -> list[str]:
         return [name for name in names if self.initial[name].startswith("empty") and any(

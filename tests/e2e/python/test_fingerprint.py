@@ -316,8 +316,10 @@ class FingerprintTest(unittest.TestCase):
                 ("b = {'a': 9}", "if loss < b['a']: b.update(a=loss)", "", "b[a]"),
                 ("m = []", "m.append(loss); min(m)", "", "m"),
                 ("m = None", "m = object()", "str(m)", "m"),
+                ("m = {}", "m[t.number] = loss", "str(m)", "m"),
+                ("b = {}", "if loss < b.get('a', 9): b['a'] = loss", "", "b"),
                 ("m = []", "m.append(loss)", "", None),
-                ("m = None", "if m is None: m = list(range(99))", "", None),
+                ("m = None", "if m is None: m = [1]", "", None),
                 ("m = {'x': 0}", "m.update(t); str(m['x'])", "", None),
                 ("b = 0", "b = 2 * loss; str(b)", "", None)):
             with self.subTest(body):
