@@ -8,7 +8,7 @@ import filecmp
 import glob
 import os
 import shutil
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 
 from winnow._data_files import FILES_MAX, modified_time, starts_with
 from winnow._shared_directory import if_unused, use
@@ -71,13 +71,15 @@ class BestSoFar:
     def _distance(self, value: float) -> float:
         return abs(value - float(self._best["value"]))
 
-    def _lost_files(self) -> list[str]:
-        """One that worse trials write too, such as a checkpoint, never held the best model."""
+    def _lost_files(self, was_shared: Callable[[], bool]) -> list[str]:
+        """One that worse trials write too, such as a checkpoint, never held the best model.
+        That cannot be told while other processes write it."""
         lost = [path for path, backup in self._backups.items() if not _is_intact(path, backup)
                 and (os.path.exists(path) or backup.startswith(self._prefix))]
         lost += [path for path, before in self._unsaved.items() if modified_time(path) != before]
         all_improved = self._values == sorted(self._values, key=self._distance, reverse=True)
-        return sorted({path for path in lost if all_improved or path not in self._always_written})
+        return sorted({path for path in lost
+                       if all_improved or path not in self._always_written or was_shared()})
 
     def _remove_backups(self, needed: list[str]) -> None:
         for path, backup in self._stored_backups():
@@ -95,13 +97,14 @@ class BestSoFar:
                 if is_unused:
                     shutil.rmtree(directory, ignore_errors=True)
 
-    def check_files(self) -> str | None:
+    def check_files(self, was_shared: Callable[[], bool]) -> str | None:
         """After the trials, also if they were interrupted. Returns a warning."""
         self._using.close()
         with if_unused(self._directory) as is_unused:
             best = best_of(self._study).get("trial", self._best.get("trial"))
             self._backups.update(self._stored_backups())
-            lost = self._lost_files() if self._best and best == self._best["trial"] else []
+            is_unbeaten = self._best and best == self._best["trial"]
+            lost = self._lost_files(was_shared) if is_unbeaten else []
             if is_unused:
                 self._remove_backups(lost)
         self._remove_outdated(best)

@@ -170,6 +170,8 @@ class FunctionCheck:
             run()
         finally:
             self.restart.end()
+        if checks_variables:
+            self.restart.check_other_processes()
         self.restart.copy_earlier_files()
         self._history.times.update(self._new_times)
 

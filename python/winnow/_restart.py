@@ -4,9 +4,11 @@ had set, and perhaps with a new directory. This reports the effects and protects
 from __future__ import annotations
 
 import contextlib
+import functools
 import json
 import os
 import sys
+import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -14,6 +16,7 @@ from winnow._best_so_far import BestSoFar
 from winnow._collected import CollectedResults, current_values, listed
 from winnow._data_files import FILES_MAX, file_time, starts_with
 from winnow._fingerprint import Fingerprint
+from winnow._program import WinnowError
 from winnow._run_times import NewTime
 from winnow._study import Study
 from winnow._trial import Trial
@@ -58,6 +61,9 @@ class Restart:
         self._reset = self._variables.reset_since(self._changed)
         self._tables: dict[str, str] = {}  # Their backups.
         self._results = 0
+        self._started_ms = 1000 * time.time()
+        self._own_trials: set[int] = set()
+        self._last_params: Mapping[str, Any] = {}
 
     def _back_up(self, paths: list[str]) -> dict[str, str]:
         """Without new trials, a later version can only be the damaged one."""
@@ -98,6 +104,8 @@ class Restart:
                             f"{summary([backup])}")
 
     def after_trial(self, trial: Trial) -> None:
+        self._own_trials.add(trial.number)
+        self._last_params = trial.params
         if self._best is not None and trial.state == "finished" and trial.value is not None:
             self._best.note_result(float(trial.value))
             self._check_tables()
@@ -114,11 +122,31 @@ class Restart:
             tags[OUTPUTS_TAG] = self._files.sizes_since(self._since)
         return tags
 
+    @functools.cached_property
+    def _was_shared(self) -> bool:
+        """Whether other processes have finished trials meanwhile. Without a coordinator to tell,
+        they may have."""
+        with contextlib.suppress(WinnowError):
+            return any(row["state"] == "finished" and row["number"] not in self._own_trials
+                       and (row.get("end_time") or 0) > self._started_ms
+                       for row in self._study._all_rows())
+        return True
+
+    def check_other_processes(self) -> None:
+        """After the trials. Each process has its own best score, but they share the files."""
+        changed = self._variables.changed_scores(self._last_params)
+        names = [name for name in changed
+                 if changed[name] and self._variables.is_carried_over(name)]
+        if names and self._was_shared and self._files.sizes_since(self._since):
+            warn("other processes have run trials of this study, each with its own "
+                 f"{listed(names)}. If that decides which model is saved, a worse one may have "
+                 "replaced the best: save a model for each trial")
+
     def end(self) -> None:
         if self._results:
             _last_values[self._study._info["id"]] = current_values(self._used)
         self._check_tables()
-        if self._best is not None and (message := self._best.check_files()):
+        if self._best is not None and (message := self._best.check_files(lambda: self._was_shared)):
             warn(message)
 
     def copy_earlier_files(self) -> None:

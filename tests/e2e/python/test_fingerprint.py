@@ -250,26 +250,30 @@ class FingerprintTest(unittest.TestCase):
                     self.assertEqual([one.read_text() for one in out.glob("lab/**/best")], ["0.5"])
                 self.assertEqual((search(5), list(out.glob("lab/model-backup*"))), ("", []))
 
-    def test_backup_outlasts_another_process(self):
-        (self.directory / "tune.py").write_text(textwrap.dedent("""
+    def test_backup_outlasts_other_processes(self):
+        source = textwrap.dedent("""
             import pathlib, subprocess, sys, time, winnow
             best = 9
             def f(t):
                 global best
-                if t.number == 1:
-                    subprocess.run([sys.executable, "tune.py", "0"], check=True)
+                if sys.argv[2:]:
+                    subprocess.run([sys.executable, "tune.py", sys.argv[2]], check=True)
                 if t.number < best:
                     best = t.number
                     pathlib.Path("model").write_text(str(best))
                 time.sleep(0.02)
                 return t.number
             with winnow.Study({"x": winnow.uniform(0, 1)}, home="lab") as study:
-                study.optimize(f, n_trials=int(sys.argv[1]))"""))
-        for _ in range(2):
-            said = subprocess.run([sys.executable, "tune.py", "1"], cwd=self.directory, check=True,
-                                  env={**os.environ, "PYTHONPATH": MODULE}, capture_output=True)
-        self.assertIn(b"replaced 'model'", said.stderr)
-        self.assertEqual([one.read_text() for one in self.directory.glob("lab/**/model")], ["0"])
+                study.optimize(f, n_trials=int(sys.argv[1]))""")
+        for other_trials in "01":
+            (out := self.directory / other_trials).mkdir()
+            (out / "tune.py").write_text(source)
+            for words in ["1"], ["2", other_trials]:
+                said = subprocess.run([sys.executable, "tune.py", *words], cwd=out, check=True,
+                                      env={**os.environ, "PYTHONPATH": MODULE}, capture_output=True)
+            self.assertIn(b"replaced 'model'", said.stderr)
+            self.assertEqual(b"each with its own 'best'" in said.stderr, other_trials == "1")
+            self.assertEqual([one.read_text() for one in out.glob("lab/**/model")], ["0"])
 
     def test_interrupted_trial_replaces_the_best_model(self):
         out, search = self.resumable("b = 9", "if loss < b: b = loss; save('BEST', loss)\n"
