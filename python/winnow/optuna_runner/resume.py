@@ -112,9 +112,11 @@ class CallRecord:
         earlier = call.get("stamps", {})
         renewed = timestamps.renewed(earlier, self._stamps)
         texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
+        texts += [os.path.abspath(os.path.join(os.path.dirname(path), target)) + os.sep
+                  for path, target in call.get("links", {}).items()]
         used = sorted(name for name in renewed
                       if self._driver.study_names.has_replaced or not name[0].isdigit()
-                      or any(earlier[name] in text for text in texts))
+                      or any(earlier[name].removeprefix("./") in text for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return None
         for name, text in renewed.items():

@@ -3,17 +3,23 @@
 it would not find the files of the trials that are kept."""
 from __future__ import annotations
 
-import argparse
+import itertools
+import os
 import re
 import time
+import types
 from collections.abc import Iterator, Mapping
 from pathlib import PurePath
 from typing import Any
 
 from winnow._dependencies import Location
+from winnow._digest import Digester
+from winnow._inspection import guarded
+from winnow.optuna_runner.script import is_user_file
 
 DIGITS_MIN = 6
 TEXT_MAX = 4096
+NESTED_MAX = 2000
 _FORMATS = ("%H%M", "%y%m%d", "%d%m%Y", "%m%d%Y")
 
 
@@ -25,14 +31,49 @@ def _recent_times(started: int) -> set[str]:
         for zone in (time.localtime, time.gmtime)}
 
 
+class _Default(Location):
+    """An argument of a function, by its position among the defaults."""
+
+    def get(self) -> Any:
+        return self.holder.__defaults__[int(self.key)]
+
+    def set(self, value: Any) -> None:
+        self.holder.__defaults__ = tuple(value if index == int(self.key) else one
+                                         for index, one in enumerate(self.holder.__defaults__))
+
+
+class _EnvironmentVariable(Location):
+    def get(self) -> Any:
+        return self.holder.get(self.key)
+
+    def set(self, value: Any) -> None:
+        self.holder[self.key] = value
+
+
+def _members(value: Any, digester: Digester) -> list[Location]:
+    kind = type(value)
+    if issubclass(kind, types.FunctionType):
+        return [_Default(value, str(index)) for index in range(len(value.__defaults__ or ()))]
+    if issubclass(kind, type):
+        return [Location(value, key) for key in vars(value) if digester.is_user_class(value)]
+    members = vars(value) if digester.is_plain_class(kind) else value
+    if type(members) is dict and len(members) < TEXT_MAX:
+        return [Location(members, key) for key in members if type(key) is str]
+    return []
+
+
 def _with_settings(locations: Mapping[str, Location]) -> Iterator[tuple[str, Location]]:
-    for name, location in locations.items():
-        yield name, location
-        value = location.get()
-        members = vars(value) if type(value) is argparse.Namespace else value
-        if type(members) is dict and len(members) < TEXT_MAX:
-            yield from ((f"{name}.{key}", Location(members, key)) for key in members
-                        if type(key) is str)
+    """The names of environment variables start with a digit, as those of the callers' do."""
+    yield from ((f"0 ${name}", _EnvironmentVariable(os.environ, name)) for name in os.environ)
+    digester = Digester(is_user_file)
+
+    def inner(level: list[tuple[str, Location]]) -> Iterator[tuple[str, Location]]:
+        return ((f"{name}.{one.key}", one) for name, location in level
+                for one in guarded(_members, location.get(), digester, default=[]))
+
+    yield from (outer := list(locations.items()))
+    yield from (members := list(inner(outer)))
+    yield from itertools.islice(inner(members), NESTED_MAX)
 
 
 def find(started: int, locations: Mapping[str, Location]) -> dict[str, Location]:

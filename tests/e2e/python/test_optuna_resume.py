@@ -143,6 +143,26 @@ def names_with_the_time_are_kept(lab):
           dict.fromkeys(["a0", "a1", "a2", "b0", "b1", "b2", "final"], b"\n"))
 
 
+def names_with_the_time_are_kept_in_objects(lab):
+    write(lab, """
+        out = os.environ["OUT"] = f"runs/{time.time()}"
+        os.makedirs(out)
+        if os.path.lexists("latest"): os.unlink("latest")
+        os.symlink(out, "latest")
+        class Report:
+            plots = f"{out}/class"
+            def __init__(self): self.paths = {"table": f"{out}/attribute"}
+        def save(path=f"{out}/default"): note(path, "")
+        report = Report()
+        optuna.create_study().optimize(lambda trial: interrupt("once") or 0, n_trials=2)
+        save(), save(report.plots), save(report.paths["table"]), os.system("echo >$OUT/shell")
+    """)
+    for status in 130, 0:
+        tune(lab, status=status)
+    equal(sorted(os.listdir(lab.path("work", "latest"))),
+          ["attribute", "class", "default", "shell"])
+
+
 def no_empty_directory_is_left(lab):
     write(lab, """
         os.makedirs(f"runs/{time.time()}/plots")
@@ -442,4 +462,4 @@ else:
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_large_variable_is_not_copied, no_empty_directory_is_left,
          a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
-         lost_variables_are_named_again)
+         lost_variables_are_named_again, names_with_the_time_are_kept_in_objects)
