@@ -179,11 +179,21 @@ class CodeFlow(ast.NodeVisitor):
         return [one for value in self.visit(node.value) for one in self._entry(value, key)]
 
     def visit_Compare(self, node: ast.Compare) -> Values:
+        if [type(one) for one in node.ops] in ([ast.In], [ast.NotIn]) and (key := _text(node.left)):
+            for value in self.visit(node.comparators[0]):
+                self._entry(value, key)
+            return [UNKNOWN]
         if not all(isinstance(one, (ast.Is, ast.IsNot)) for one in node.ops):
             return self.generic_visit(node)
         for operand in node.left, *node.comparators:
             self.visit(operand)
         return [UNKNOWN]
+
+    def visit_BoolOp(self, node: ast.BoolOp) -> Values:
+        tested = [one for operand in node.values[:-1] for one in self.visit(operand)]
+        self._flow.escape(one for one in tested
+                          if hasattr(type(one), "__bool__") or hasattr(type(one), "__len__"))
+        return tested + self.visit(node.values[-1])
 
     def visit_IfExp(self, node: ast.IfExp) -> Values:
         self._flow.escape(self.visit(node.test))
@@ -208,6 +218,12 @@ class CodeFlow(ast.NodeVisitor):
                 keywords[keyword.arg] = self.visit(keyword.value)
         return Arguments(positional, keywords, has_others)
 
+    def _call_method(self, owner: Any, name: str, key: str | None, arguments: Arguments) -> Values:
+        flow = self._flow
+        if type(owner) is not dict or (key is None and name != "update"):
+            return flow.call_any(flow.attribute(owner, name), arguments)
+        return flow.call(UNKNOWN, arguments) + ([] if key is None else self._entry(owner, key))
+
     def visit_Call(self, node: ast.Call) -> Values:
         flow, callee, arguments = self._flow, node.func, self._arguments(node)
         first, second, *_ = *map(_text, node.args), None, None
@@ -215,8 +231,7 @@ class CodeFlow(ast.NodeVisitor):
             self._escape_variables()
         if _is_name(callee, "getattr", "hasattr") and second is not None:
             return sum(arguments.positional[2:], self._attribute(node.args[0], second))
-        if isinstance(callee, ast.Attribute) and callee.attr == "get" and first is not None:
-            return [one for value in self.visit(callee.value) for one in (
-                sum(arguments.positional[1:], self._entry(value, first)) if type(value) is dict
-                else flow.call_any(flow.attribute(value, "get"), arguments))]
+        if isinstance(callee, ast.Attribute) and callee.attr in ("get", "setdefault", "update"):
+            return [one for owner in self.visit(callee.value)
+                    for one in self._call_method(owner, callee.attr, first, arguments)]
         return flow.call_any(self.visit(callee), arguments)

@@ -12,11 +12,12 @@ import pathlib
 import re
 import sys
 import types
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterable, Iterator
 from typing import Any
 
 from winnow._digest import Digester, attributes
 from winnow._inspection import guarded
+from winnow._lookups import module_names, spelled, strings_in
 
 FUNCTIONS_MAX = 300
 VARIABLES_MAX = 2000
@@ -28,6 +29,7 @@ _STATEMENT_ENDS = ("STORE_", "RETURN_", "POP_TOP")
 GLOBAL_LOADS = ("LOAD_GLOBAL", "LOAD_NAME")  # The body of a class has the second.
 _LOADS = (*GLOBAL_LOADS, "LOAD_DEREF", "LOAD_CLASSDEREF", "LOAD_FROM_DICT_OR_DEREF")
 _ATTRIBUTE_LOADS = ("LOAD_ATTR", "LOAD_METHOD")
+_FIELD_TABLES = "__dataclass_fields__", "__pydantic_fields__", "model_fields", "__fields__"
 # These describe where a process runs, or are credentials.
 _IGNORED_ENVIRONMENT = re.compile(
     r"(WINNOW|SLURM|PBS|MLFLOW|WANDB)_.*|TMPDIR|HOSTNAME|HOME|PATH|PWD|USER"
@@ -101,7 +103,7 @@ def imported_names(code: Instructions, package: str | None) -> Iterator[str]:
 
 
 @functools.lru_cache(maxsize=None)
-def _module_at_first_sight(name: str) -> Any:
+def module_at_first_sight(name: str) -> Any:
     """A module that the function imports later is not a change of its variables."""
     return sys.modules.get(name)
 
@@ -123,6 +125,24 @@ def defaults_of(function: types.FunctionType) -> dict[str, Any]:
     names = function.__code__.co_varnames[:function.__code__.co_argcount]
     return {**dict(zip(reversed(names), reversed(function.__defaults__ or ()))),
             **(function.__kwdefaults__ or {})}
+
+
+def is_setting(name: str, member: Any) -> bool:
+    """Whether a member of a class is a value, such as `scaler = StandardScaler`, not a method."""
+    if (name.startswith("_") and name.endswith("_")) or name == "_abc_impl":
+        return False
+    member = member.__func__ if type(member) is staticmethod else member
+    return not hasattr(type(member), "__get__") or (
+        callable(member) and not getattr(member, "__qualname__", "").endswith(f".{name}"))
+
+
+def field_defaults(kind: type) -> dict[str, Any]:
+    """Those that dataclasses and pydantic do not leave among the attributes of the class."""
+    members = vars(kind)
+    return {name: (field.default, field.default_factory)
+            for table in map(members.get, _FIELD_TABLES) if type(table) is dict
+            for name, field in table.items() if hasattr(field, "default_factory")
+            and not (name in members and is_setting(name, members[name]))}
 
 
 def is_subscript(one: dis.Instruction) -> bool:
@@ -149,7 +169,8 @@ class Dependencies:
     """Names are the same in every process. Without `ranges`, the variables that only the arguments
     of suggest calls use are in `suggested` instead of `values`."""
 
-    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True) -> None:
+    def __init__(self, is_user_file: Callable[[Any], bool], ranges: bool = True,
+                 choices: Iterable[Any] = ()) -> None:
         self.values: dict[str, Any] = {}
         self.owners: dict[str, Any] = {}  # objects whose attributes are in `values`
         # Of the values that can be assigned, and of variables that do not exist yet.
@@ -159,7 +180,9 @@ class Dependencies:
         self.functions: dict[str, types.FunctionType] = {}
         self.imports: list[str] = []  # within functions
         self.words: set[str] = set()  # the global and attribute names in the code
+        self.looked_up: list[Location] = []  # variables that only a string may name
         self._ranges = ranges
+        self._choices = list(choices)
         self._digester = Digester(is_user_file, read_data=False)
         self.places: dict[Hashable, str] = {}  # names, by where the variable is stored
         self._visited: dict[int, Any] = {}
@@ -231,29 +254,62 @@ class Dependencies:
             # A module can be passed around, so any name in the code may be its attribute.
             for module in self._modules:
                 guarded(self._add_module_variables, module, default=None)
+            if not found:
+                guarded(self._add_lookups, default=None)
+
+    def _add_lookups(self) -> None:
+        code = [(function, one) for function in self.functions.values()
+                for one in instructions(function.__code__)[0]]
+        scopes = [function.__globals__ for function, one in code
+                  if one.opname == "LOAD_GLOBAL" and one.argval in ("globals", "eval")]
+        if self.words & {"getattr", "vars", "__dict__"}:
+            scopes += map(vars, self._modules)
+        if not scopes and "import_module" not in self.words:
+            return
+        strings = strings_in([*self._choices, *self.suggested.values(), *self.values.values(),
+                              *(one.argval for _, one in code if one.opcode in dis.hasconst)])
+        for name in module_names(strings) if "import_module" in self.words else ():
+            self._add_import(name)
+        for scope in scopes:
+            for name in spelled(scope, strings):
+                self.looked_up.append(Location(scope, name))
+                self._add_global(scope, name)
+
+    def _add_import(self, name: str) -> None:
+        if name not in self.imports:
+            self.imports.append(name)
+            if self._digester.is_user_module(module_at_first_sight(name)):
+                self._digester.found.append(module_at_first_sight(name))
+
+    def _add_global(self, scope: dict[str, Any], name: str) -> None:
+        self._add(f"{scope.get('__name__')}.{name}", scope[name], (id(scope), name, ""),
+                  Location(scope, name))
 
     def _add_module_variables(self, module: types.ModuleType) -> None:
         scope = vars(module)
         for word in sorted(self.words.intersection(scope)):
             if not word.startswith("__"):
-                self._add(f"{module.__name__}.{word}", scope[word], (id(scope), word, ""),
-                          Location(scope, word))
+                self._add_global(scope, word)
 
     def _visit(self, one: Any) -> None:
         if isinstance(one, types.ModuleType):
             self._modules.append(one)
         elif isinstance(one, type):
-            self._digester.digest(one.__bases__)
-            for name, member in list(vars(one).items()):
-                if callable(member) or hasattr(type(member), "__get__"):
-                    self._digester.digest(member)
-                elif not (name.startswith("_") and name.endswith("_")) and name != "_abc_impl":
-                    self._add(f"{one.__name__}.{name}", member, (id(one), name),
-                              Location(one, name))
+            self._visit_class(one)
         elif len(self.functions) < FUNCTIONS_MAX:
             name = one.__qualname__.rpartition("<locals>.")[2]
             self.functions[unique_name(name, self.functions)] = one
             self._visit_function(one)
+
+    def _visit_class(self, kind: type) -> None:
+        self._digester.digest(kind.__bases__)
+        for name, member in list(vars(kind).items()):
+            if is_setting(name, member):
+                self._add(f"{kind.__name__}.{name}", member, (id(kind), name), Location(kind, name))
+            elif callable(member) or hasattr(type(member), "__get__"):
+                self._digester.digest(member)
+        for name, default in field_defaults(kind).items():
+            self._add(f"{kind.__name__}.{name}", default, (id(kind), name))
 
     def _visit_function(self, function: types.FunctionType) -> None:
         code, scope = function.__code__, function.__globals__
@@ -268,9 +324,7 @@ class Dependencies:
         for name in environment_names(every if self._ranges else outside, scope):
             self._add(f"${name}", os.environ.get(name), f"${name}")
         for name in imported_names(every, scope.get("__package__")):
-            self.imports.append(name)
-            if self._digester.is_user_module(_module_at_first_sight(name)):
-                self._digester.found.append(_module_at_first_sight(name))
+            self._add_import(name)
 
     def _add_variables(self, function: types.FunctionType, every: Instructions,
                        counted: Instructions) -> None:

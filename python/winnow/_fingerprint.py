@@ -20,8 +20,8 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 from winnow._caches import cached_data
-from winnow._dependencies import Dependencies, imported_names, instructions
-from winnow._digest import Digester, TimelessDigester, text_hash
+from winnow._dependencies import Dependencies, imported_names, instructions, is_setting
+from winnow._digest import Digester, TimelessDigester, attributes, text_hash
 from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._run_times import TIMES_MAX, NewTime
@@ -37,6 +37,10 @@ HASH_CHARS = 8
 
 _LIBRARIES = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "purelib", "platlib"))
 _JUMPS = frozenset(dis.hasjrel + dis.hasjabs)
+
+# The names and ids of the collections that were empty until trials of this process filled them.
+# A rerun that skips those trials has them empty in its later searches.
+_filled: set[tuple[str, int]] = set()
 
 
 def is_users(path: object) -> bool:
@@ -84,6 +88,31 @@ def _module_code(name: str) -> tuple[types.CodeType, str | None] | None:
     return None
 
 
+def import_hashes(names: list[str], ranges: bool) -> dict[str, str]:
+    """Modules that functions import are hashed whole, since they may not be loaded yet."""
+    pending = list(names)
+    hashes: dict[str, str] = {}
+    for name in pending:
+        module = _module_code(name) if len(hashes) < MODULES_MAX else None
+        if module is not None:
+            hashes[f"import {name}"] = _code_hash(module[0], ranges)
+            imported = imported_names(instructions(module[0])[0], module[1])
+            pending += [one for one in dict.fromkeys(imported) if one not in pending]
+    return hashes
+
+
+def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
+    """The objects and classes whose attributes are values, each with the names of all it has."""
+    found = {**{name.rpartition(".")[0]: one.holder for name, one in used.locations.items()},
+             **used.values, **used.owners}
+    is_plain = Digester(is_users).is_plain_class
+    holders = {name: (one, list(attributes(one))) for name, one in found.items()
+               if is_plain(type(one))}
+    holders.update((kind.__name__, (kind, [key for key, one in vars(kind).items()
+                                           if is_setting(key, one)])) for kind in used.classes())
+    return holders
+
+
 def _unwrap(function: Any) -> tuple[str, Any]:
     """Returns the name and the underlying function."""
     while isinstance(function, functools.partial):
@@ -112,7 +141,7 @@ class Fingerprint:
     """`code` and `values` have hashes by name. `words` has the attribute names in the code."""
 
     def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
-        used = self.used = Dependencies(is_users, ranges)
+        used = self.used = Dependencies(is_users, ranges, choices.values())
         used.add_function(function)
         self._function, self._choices = function, list(choices.values())
         for name, value in list(used.suggested.items()):
@@ -131,7 +160,8 @@ class Fingerprint:
                      if used.functions[name] is not root}
         self.code.update((f"class {one.__name__}", guarded(_inheritance_hash, one, default=""))
                          for one in used.classes())
-        self._add_modules(used.imports, ranges)
+        self._imports = import_hashes(used.imports, ranges)
+        self.code.update(self._imports)
         self._digester = TimelessDigester(is_users)
         self.values: dict[str, str] = {}
         # For the values with the time of this run: a hash without it, and then the times.
@@ -139,25 +169,16 @@ class Fingerprint:
         self._parts: dict[str, list[str]] = {}
         values = {**used.values, **cached_data(used)}
         self._variables = [name for name in values if name not in used.assigned]
+        self._empty = {name for name, one in used.values.items()
+                       if type(one) in (list, dict, set) and not one}
+        self._holders: dict[str, tuple[Any, list[str]]] = guarded(_holders, used, default={})
         for name in self._variables:
-            value = values[name]
-            if type(value) not in (list, dict, set) or value:  # an empty one collects results
-                self._add_value(name, value, 0)
+            if (name, id(values[name])) not in _filled:
+                self._add_value(name, values[name], 0)
 
     @functools.cached_property
     def unused(self) -> UnusedMembers:
         return UnusedMembers(self._function, self.used, is_users, self._choices)
-
-    def _add_modules(self, names: list[str], ranges: bool) -> None:
-        """Modules that functions import are hashed whole, since they may not be loaded yet."""
-        pending, count = list(dict.fromkeys(names)), 0
-        for name in pending:
-            module = _module_code(name) if count < MODULES_MAX else None
-            if module is not None:
-                count += 1
-                self.code[f"import {name}"] = _code_hash(module[0], ranges)
-                imported = imported_names(instructions(module[0])[0], module[1])
-                pending += [one for one in dict.fromkeys(imported) if one not in pending]
 
     def _add_value(self, name: str, value: Any, depth: int) -> None:
         """Also hashes the parts of containers and estimators, since trials often set some."""
@@ -188,6 +209,8 @@ class Fingerprint:
 
     def state(self, later: Fingerprint) -> set[str]:
         """The values that trials have changed, such as counters."""
+        _filled.update((name, id(later.used.values.get(name)))
+                       for name in self._empty - later._empty)
         return {name for name in {*self.values, *later.values}
                 if later.values.get(name) != self.values.get(name)}
 
@@ -200,19 +223,20 @@ class Fingerprint:
             elif name in self.values:
                 values[name] = self.values[name]
         code = dict(self.code)
+        members: dict[str, Any] = {name: keys for name, (_, keys) in self._holders.items()}
         while True:
             timeless = {name: one for name, one in self._timeless.items() if name in values}
             read = {name: one for name, one in self.unused.digests.items() if name in values}
             text = json.dumps({"name": self.name[:100], "python": sys.implementation.cache_tag,
                                "root": self.root, "code": code, "values": values,
-                               "timeless": timeless, "read": read})
+                               "timeless": timeless, "read": read, "members": members})
             if len(text) <= TAG_CHARS_MAX:
                 return text
-            max(values, code, key=len).popitem()
+            (members or max(values, code, key=len)).popitem()
 
     def has_state(self, tag: str) -> bool:
         """Whether the trials of the stored function may have changed a variable."""
-        return not self.used.values.keys() <= json.loads(tag)["values"].keys()
+        return bool(self._empty or self.used.values.keys() - json.loads(tag)["values"].keys())
 
     def _earlier_times(self, stored: dict[str, Any]) -> dict[str, list[str]]:
         """Of the values that are the same apart from those."""
@@ -224,19 +248,35 @@ class Fingerprint:
                 for name, times in self._earlier_times(json.loads(tag)).items()
                 for old, new in zip(times, self._timeless[name][1:]) if old and old != new]
 
+    def _is_needed(self, code: str) -> bool:
+        if code in self._imports:
+            return code in import_hashes(self.unused.needed_imports, ranges=True)
+        return code not in self.unused.names
+
+    def _changed_values(self, stored: dict[str, Any]) -> list[str]:
+        """With the attributes that were added or removed."""
+        names = [name for name, digest in self.values.items()
+                 if stored["values"].get(name, digest) != digest]
+        if "members" not in stored:  # Its release stored collections that trials had filled.
+            return [name for name in names if name not in self._empty]
+        known = {*self.values, *stored["values"]}
+        return names + [f"{name}.{key}" for name, (holder, keys) in self._holders.items()
+                        for key in sorted({*keys} ^ {*stored["members"].get(name, keys)})
+                        if f"{name}.{key}" in known and self.unused.is_input(holder, key)]
+
     def compare(self, tag: str, state: Set[str] = frozenset()) -> tuple[str | None, list[str]]:
         """Returns the name of the stored function if it is another one, and what has changed."""
         stored = json.loads(tag)
-        ignored = {*state, *self.unused.harmless(stored.get("read", {})),
-                   *self._earlier_times(stored)}
+        ignored = {*state, *self._earlier_times(stored)}
+        if values := [name for name in self._changed_values(stored) if name not in ignored]:
+            ignored |= self.unused.harmless(stored.get("read", {}))
         same_python = stored["python"] == sys.implementation.cache_tag
         same_code = same_python and stored["root"] == self.root
         code = [name for name, digest in self.code.items()
                 if same_python and stored["code"].get(name, digest) != digest
-                and name not in self.unused.names]
+                and self._is_needed(name)]
         changes = ["its code"] if same_python and not same_code else []
         changes += [f"the code of '{name}'" for name in code]
-        changes += [f"the value of '{name}'" for name, digest in self.values.items()
-                    if stored["values"].get(name, digest) != digest and name not in ignored]
+        changes += [f"the value of '{name}'" for name in values if name not in ignored]
         other = stored["name"] != self.name[:100] and (bool(changes) or not same_python)
         return stored["name"] if other else None, changes

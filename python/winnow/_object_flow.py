@@ -7,13 +7,14 @@ then counts as read, so an unknown construct cannot hide a dependency.
 """
 from __future__ import annotations
 
+import dataclasses
 import functools
 import inspect
 import types
 from collections.abc import Callable, Hashable, Iterable
 from typing import Any, NamedTuple
 
-from winnow._dependencies import Dependencies, defaults_of
+from winnow._dependencies import Dependencies, defaults_of, field_defaults
 from winnow._digest import Digester, attributes
 from winnow._inspection import instance_dict
 
@@ -38,6 +39,13 @@ class Arguments(NamedTuple):
 
 
 ANY_ARGUMENTS = Arguments([], {}, has_others=True)
+
+
+def _has_only_fields(kind: Any) -> bool:
+    """A dataclass with a generated constructor, and without InitVar."""
+    return (hasattr(kind, "__dataclass_fields__") and inspect.isfunction(kind.__init__)
+            and kind.__init__.__code__.co_filename == "<string>"
+            and len(dataclasses.fields(kind)) == len(kind.__dataclass_fields__))
 
 
 class _Walker(Digester):
@@ -65,16 +73,17 @@ class ObjectFlow:
         self.escaped: dict[int, Any] = {id(UNKNOWN): UNKNOWN}
         self.functions: dict[types.FunctionType, bool] = {}  # Whether their results escape.
         self._walker = _Walker(is_user_file, self.escaped)
+        self._is_followed: Callable[[Any], bool] = functools.cache(self._has_plain_attributes)
 
     def growth(self) -> int:
-        return (sum(map(len, (self.escaped, self.functions, *self._stored.values())))
-                + sum(self.functions.values()))
+        return (len(self.escaped) + len(self.functions) + sum(self.functions.values())
+                + sum(map(len, self._stored.values())))
 
     def _is_user_function(self, value: Any) -> bool:
         return type(value) is types.FunctionType and self._walker.is_user_file(  # noqa: E721
             value.__code__.co_filename)
 
-    def _is_followed(self, kind: type) -> bool:
+    def _has_plain_attributes(self, kind: type) -> bool:
         return self._walker.is_plain_class(kind) and type(kind).__module__ in (
             "builtins", "abc", "typing") and not any(
                 inspect.isfunction(getattr(kind, name, None)) for name in _HOOKS)
@@ -156,8 +165,9 @@ class ObjectFlow:
             return self._construct(callee, arguments)
         if self._is_followed(kind):
             return self.call_any(self.attribute(callee, "__call__"), arguments)
-        if self._is_user_function(wrapped := instance_dict(callee).get("__wrapped__")):
-            return self.escape([callee, *self._enter(wrapped, arguments)])  # A library's decorator.
+        wrapper = instance_dict(callee)  # Of a library's decorator.
+        if self._is_user_function(wrapper.get("__wrapped__")) and "dispatch" not in wrapper:
+            return self.escape([callee, *self._enter(wrapper["__wrapped__"], arguments)])
         given = *arguments.positional, *arguments.keywords.values()
         return self.escape([callee, *(one for values in given for one in values)])
 
@@ -171,8 +181,24 @@ class ObjectFlow:
             self.call(kind.__init__ if is_own else UNKNOWN, arguments.after(UNKNOWN))
             return self.escape([kind])
         instance = self._made.setdefault(id(kind), object.__new__(kind))
-        self.call_any(self.attribute(instance, "__init__"), arguments)
+        if _has_only_fields(kind) and id(instance) not in self.escaped:
+            self._set_fields(instance, arguments)
+        else:
+            self.call_any(self.attribute(instance, "__init__"), arguments)
         return [instance]
+
+    def _set_fields(self, instance: Any, arguments: Arguments) -> None:
+        """As the constructor of a dataclass does."""
+        kind = type(instance)
+        names = kind.__init__.__code__.co_varnames[1:]
+        for name, values in *zip(names, arguments.positional), *arguments.keywords.items():
+            self.store(instance, name, values)
+        for name in kind.__dataclass_fields__:
+            self.store(instance, name, [UNKNOWN])
+        self.escape(one for base in kind.__mro__ for pair in field_defaults(base).values()
+                    for one in pair)
+        if hasattr(kind, "__post_init__"):
+            self.call_any(self.attribute(instance, "__post_init__"), ANY_ARGUMENTS)
 
     def _enter(self, function: types.FunctionType, arguments: Arguments) -> Values:
         code = function.__code__
@@ -217,7 +243,7 @@ class ObjectFlow:
             return [one for word in self._words.intersection(vars(value))
                     for one in self.load(vars(value), word, vars(value))]
         if issubclass(type(value), type) and self._walker.is_user_class(value):
-            return [*value.__bases__, *vars(value).values()]
+            return [*value.__bases__, *vars(value).values(), field_defaults(value)]
         self._walker.found.clear()
         self._walker.digest(value)
         return self._walker.found

@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from winnow._code_flow import CodeFlow
-from winnow._dependencies import Dependencies, defaults_of, environment_names, instructions
+from winnow._dependencies import (Dependencies, defaults_of, environment_names, imported_names,
+                                  instructions)
 from winnow._digest import Digester
 from winnow._inspection import guarded
 from winnow._object_flow import ANY_ARGUMENTS, ObjectFlow
@@ -19,14 +20,24 @@ DEPTH_MAX = 5
 
 
 def _follow(objective: Any, flow: ObjectFlow) -> None:
-    codes: dict[types.FunctionType, CodeFlow] = {}
+    """Arguments flow to the functions that are found later, and results to earlier ones."""
+    codes: list[CodeFlow] = []
     growth = None
     while growth != (growth := flow.growth()):
         flow.escape(flow.call(objective, ANY_ARGUMENTS))
-        for function in list(flow.functions):
-            if function not in codes:
-                codes[function] = CodeFlow(function, flow)
-            codes[function].evaluate()
+        done = 0
+        while done < len(flow.functions):
+            codes += [CodeFlow(one, flow) for one in list(flow.functions)[len(codes):]]
+            for code in codes[done:]:
+                code.evaluate()
+            done = len(codes)
+        for code in reversed(codes) if growth != flow.growth() else ():
+            code.evaluate()
+
+
+def _imports_of(functions: Iterable[types.FunctionType]) -> set[str]:
+    return {name for one in functions for name in imported_names(
+        instructions(one.__code__)[0], one.__globals__.get("__package__"))}
 
 
 class UnusedMembers:
@@ -39,14 +50,21 @@ class UnusedMembers:
         self._flow = ObjectFlow(every, is_user_file)
         self._digester = Digester(is_user_file)
         self.names: set[str] = set()
+        self.needed_imports = every.imports
         self.digests: dict[str, str] = {}
         guarded(self._find, objective, choices, default=None)
 
     def _find(self, objective: Any, choices: Iterable[Any]) -> None:
         every, flow = self._every, self._flow
         flow.escape([*choices, *map(sys.modules.get, every.imports)])
+        for one in every.looked_up:
+            flow.escape(flow.load(one.holder, one.key, one.holder))
         _follow(objective, flow)
         reached = {name for name, one in every.functions.items() if one in flow.functions}
+        if skipped := _imports_of(one for one in every.functions.values()
+                                  if one not in flow.functions):
+            skipped -= _imports_of(flow.functions)
+            self.needed_imports = [name for name in every.imports if name not in skipped]
         unread = {name for name, one in every.locations.items()
                   if not self._is_read(one.holder, one.key)}
         unread |= self._settings_of(every.functions.values()) - self._settings_of(flow.functions)
@@ -57,6 +75,12 @@ class UnusedMembers:
 
     def _is_read(self, holder: Any, key: Any) -> bool:
         return id(holder) in self._flow.escaped or (id(holder), key) in self._flow.read
+
+    def is_input(self, holder: Any, key: str) -> bool:
+        """Whether the objective may read that attribute, and does not make it itself."""
+        return self._is_read(holder, key) and not any(
+            (one.opname, one.argval) == ("STORE_ATTR", key) for function in self._flow.functions
+            for one in instructions(function.__code__)[0])
 
     def _settings_of(self, functions: Iterable[types.FunctionType]) -> set[str]:
         """Their environment variables and default arguments."""

@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Any
 from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
+from winnow._dependencies import module_at_first_sight
 from winnow._digest import TimelessDigester
-from winnow._fingerprint import code_hashes
+from winnow._fingerprint import code_hashes, import_hashes
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
 from winnow._unused_members import UnusedMembers
@@ -35,6 +36,12 @@ def _earlier_contents(call: dict[str, Any]) -> dict[str, bytes]:
 
 def _input_texts(call: dict[str, Any]) -> list[str]:
     return [read_text(path) or "" for path in (*call.get("data", {}), *call.get("configs", {}))]
+
+
+def _edited(earlier: dict[str, Any], now: dict[str, Any], part: str) -> list[str]:
+    """Among the names that both identities have."""
+    return [name for name, digest in now[part].items()
+            if earlier.get(part, {}).get(name, digest) != digest]
 
 
 class CallRecord:
@@ -74,6 +81,8 @@ class CallRecord:
         used = variables.dependencies(self._arguments["func"])
         digest = TimelessDigester(is_user_file).digest
         return {**self.signature, "code": code_hashes(used, ranges=True),
+                "imports": import_hashes([name for name in self._unused.needed_imports
+                                          if module_at_first_sight(name) is None], ranges=True),
                 "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "settings": {
@@ -168,8 +177,7 @@ class CallRecord:
         inputs = [name for name in variables.differences(earlier["inputs"], now["inputs"])
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
-        cached = [name for name, digest in now["caches"].items()
-                  if earlier.get("caches", {}).get(name, digest) != digest]
+        cached = _edited(earlier, now, "caches")
         if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
             self._driver.warn_once("caches", f"the cached value of {quoted(cached)} has changed "
                                    "since the interrupted run, whose trials are kept; if that "
@@ -177,10 +185,12 @@ class CallRecord:
         else:
             inputs += cached
         code = variables.differences(earlier.get("code", now["code"]), now["code"])
+        code += _edited(earlier, now, "imports")
         removed = set(earlier.get("unused", ())).difference(now["code"], now["inputs"])
         unused = self._unused.harmless(earlier.get("read", {})) | removed
-        if "unused" not in earlier:  # Its release did not look into the classes within functions.
-            unused |= now["inputs"].keys() - earlier["inputs"].keys()
+        if "unused" not in earlier:  # Its release found fewer dependencies.
+            unused |= {*now["inputs"], *now["code"]}.difference(earlier["inputs"],
+                                                                earlier.get("code", ()))
         found = {"the code of": [name for name in code if name not in unused],
                  "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),

@@ -312,6 +312,15 @@ class FingerprintTest(unittest.TestCase):
             search = self.resumable(setup, body, after=after)[1]
             self.assertEqual(search(1) + search(2), "")
 
+    def test_cache_that_an_earlier_search_has_filled(self):
+        source = ("class C: pass\nc, cache = C(), {}\nc.n = 1\ndef f(t):\n print('called')\n"
+                  " if not hasattr(c, 'data'): c.data = 1\n return cache.setdefault('a', c.data)")
+        for calls, scope in (2, cell(source)), (0, cell(source)):
+            with contextlib.redirect_stdout(io.StringIO()) as said:
+                for name in "ab":
+                    winnow.minimize(scope["f"], UNIT, 1, name=name, home=self.directory / "lab")
+            self.assertEqual(said.getvalue().count("called"), calls)
+
     def test_variables_of_worker_processes(self):
         warnings.simplefilter("ignore", DeprecationWarning)  # Of forking, if pandas has threads.
         for setup, body, after, name in (

@@ -323,6 +323,24 @@ def a_late_error_in_a_tuner_keeps_the_trials(lab):
         equal(len(lab.json("ls")), value, "sweeps")
 
 
+def modules_that_methods_import_count_if_used(lab):
+    write(lab, """
+        sys.dont_write_bytecode = True
+        class Tuner:
+            def objective(self, trial):
+                import model
+                return model.value
+            def report(self): import plots
+        optuna.create_study().optimize(Tuner().objective, n_trials=1)
+        Tuner().report()
+    """)
+    for value, divisor in (1, 0), (2, 0), (2, 1):
+        lab.write("work/model.py", f"value = {value}")
+        lab.write("work/plots.py", f"1 / {divisor}")
+        tune(lab, status=1 - divisor)
+        equal(len(lab.json("ls")), value, "sweeps")
+
+
 def saved_work_may_be_skipped(lab):
     check_exact(lab, """
         for fold in range(3):
@@ -462,4 +480,5 @@ else:
          results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
          a_large_variable_is_not_copied, no_empty_directory_is_left,
          a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
-         lost_variables_are_named_again, names_with_the_time_are_kept_in_objects)
+         lost_variables_are_named_again, names_with_the_time_are_kept_in_objects,
+         modules_that_methods_import_count_if_used)

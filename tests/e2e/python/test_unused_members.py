@@ -61,6 +61,11 @@ CONFIGS = (
 )
 FOLLOWED = (
     "def f(t): return edited.c.v",
+    "def f(t): return (t or c).v",
+    "@dataclasses.dataclass\nclass M:\n d: object; k: int = 71; j: int = 81\n"
+    " e: int = dataclasses.field(default_factory=lambda: 71)\n"
+    " def __post_init__(s): s.w = s.d.v + s.k + s.e\ndef f(t): return M(c).w",
+    "def g(): return c.v + 71\ndef h(): return 81\ndef f(t): return globals()['g']()",
     "def f(t, d=c): return d.v",
     "def g(x, *, d=None): return 0 if d is None else d.v\ndef f(t): return g(1, d=c)",
     "def g(t, d): return d.v\nf = functools.partial(g, d=c)",
@@ -75,6 +80,8 @@ FOLLOWED = (
 ESCAPING = (
     "def f(t): return copy.copy(c).v",
     "def f(t): return [c][0].v",
+    "@functools.singledispatch\ndef g(k, d): pass\ng.register(int, lambda k, d: d.v)\n"
+    "def f(t): return g(1, c)",
     "def f(t): return (d := c) and d.v",
     "def f(t):\n for d in c,: return d.v",
     "def f(t):\n d = c\n return eval('d').v",
@@ -97,6 +104,16 @@ ESCAPING = (
     "class O:\n __d = c\n def f(s, t): return s.__d.v\nf = O().f",
     "class O:\n def put(s, d): s.k = d.v\n p = property(None, put)\n"
     "def f(t):\n o = O(); o.p = c\n return o.k",
+)
+# The two versions of each give different results.
+VERSIONS = (
+    ("class C: g = %s\ndef f(t): return C.g([1, 2])", "min", "max"),
+    ("class C: g = %s\ndef f(t): return C.g('a/b')", "os.path.dirname", "os.path.basename"),
+    ("d = [%s]\ndef f(t): return len(d)", "", "1"),
+    ("d = {%s'n': 1}\ndef f(t): return 'k' in d", "", "'k': 1, "),
+    ("class C: k = 1\nc = C()\n%s\ndef f(t): return c.k", "", "c.k = 2"),
+    ("class C: n = 1; %s\ndef f(t): return hasattr(C, 'k')", "", "k = 2"),
+    ("c = argparse.Namespace(n=1, %s)\ndef f(t): return dict(**vars(c))", "", "k=2"),
 )
 
 
@@ -133,6 +150,17 @@ class UnusedMembersTest(unittest.TestCase):
     def test_configs(self):
         for (config, read), use in itertools.product(CONFIGS, FOLLOWED + ESCAPING):
             self.check(config + use.replace(".v", read), "71|81" if use in FOLLOWED else "71")
+
+    def test_lookup_in_a_module(self):
+        self.check("def make_a(): return 71\ndef make_b(): return 81\nkind = {'k': 'a'}\n"
+                   "def f(t): return getattr(edited, 'make_' + kind['k'])()", "71|81")
+
+    def test_versions(self):
+        for source, *versions in VERSIONS:
+            for old, new in itertools.permutations([self.load(source % one) for one in versions]):
+                with self.subTest(source):
+                    self.assertNotEqual(old[2], new[2])
+                    self.assertTrue(new[0].compare(old[1])[1])
 
     def test_added_entry(self):
         use = "\ndef f(t): return c.get('v', 1)"
