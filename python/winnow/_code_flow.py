@@ -104,6 +104,12 @@ class CodeFlow(ast.NodeVisitor):
     def visit_AnnAssign(self, node: ast.AnnAssign) -> None:
         self._assign(node.target, self.visit(node.value) if node.value else [])
 
+    def visit_For(self, node: ast.For) -> None:
+        for collection in self.visit(node.iter):
+            self._assign(node.target, self._flow.items(collection))
+        for statement in *node.body, *node.orelse:
+            self.visit(statement)
+
     def visit_ClassDef(self, node: ast.ClassDef) -> None:
         """Its variables become attributes."""
         self.generic_visit(node)
@@ -121,7 +127,7 @@ class CodeFlow(ast.NodeVisitor):
         else:
             self._flow.store(self._function, RESULT, values)
 
-    # ---- expressions; in `for`, `with` and `+=` they are assigned too ----
+    # ---- expressions; in `with` and `+=` they are assigned too ----
 
     def _variable(self, name: str) -> Values:
         flow, scope = self._flow, self._function.__globals__
@@ -167,21 +173,17 @@ class CodeFlow(ast.NodeVisitor):
     def _attribute(self, owner: ast.AST, name: str) -> Values:
         return [one for value in self.visit(owner) for one in self._flow.attribute(value, name)]
 
-    def _entry(self, value: Any, key: str) -> Values:
-        """Trials may have stored another one, which has escaped."""
-        if type(value) is dict:
-            return [*self._flow.load(value, key, value), UNKNOWN]
-        return self._flow.escape([value])
-
     def visit_Subscript(self, node: ast.Subscript) -> Values:
-        if (key := _text(node.slice)) is None:
-            return self.generic_visit(node)
-        return [one for value in self.visit(node.value) for one in self._entry(value, key)]
+        self._flow.escape(self.visit(node.slice))
+        owners = self.visit(node.value)
+        for owner in owners if isinstance(node.ctx, ast.Store) else ():
+            self._flow.set_entry(owner)
+        return [one for owner in owners for one in self._flow.entries(owner, _text(node.slice))]
 
     def visit_Compare(self, node: ast.Compare) -> Values:
         if [type(one) for one in node.ops] in ([ast.In], [ast.NotIn]) and (key := _text(node.left)):
             for value in self.visit(node.comparators[0]):
-                self._entry(value, key)
+                self._flow.entries(value, key)
             return [UNKNOWN]
         if not all(isinstance(one, (ast.Is, ast.IsNot)) for one in node.ops):
             return self.generic_visit(node)
@@ -220,9 +222,12 @@ class CodeFlow(ast.NodeVisitor):
 
     def _call_method(self, owner: Any, name: str, key: str | None, arguments: Arguments) -> Values:
         flow = self._flow
-        if type(owner) is not dict or (key is None and name != "update"):
+        if type(owner) is not dict:
             return flow.call_any(flow.attribute(owner, name), arguments)
-        return flow.call(UNKNOWN, arguments) + ([] if key is None else self._entry(owner, key))
+        if name != "get":
+            flow.set_entry(owner)
+        found = [] if name == "update" else flow.entries(owner, key)
+        return found + flow.call(UNKNOWN, arguments)
 
     def visit_Call(self, node: ast.Call) -> Values:
         flow, callee, arguments = self._flow, node.func, self._arguments(node)

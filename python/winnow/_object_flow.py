@@ -24,6 +24,10 @@ UNKNOWN = object()
 RESULT = "return"
 STARRED = tuple(f"*{index}" for index in range(8))
 
+# Larger collections are data.
+ITEMS_MAX = 100
+
+_ANY_KEY = "*"
 _HOOKS = "__new__", "__del__", "__getattr__", "__getattribute__"
 
 Values = list[Any]
@@ -147,6 +151,26 @@ class ObjectFlow:
             self.escape([owner, *values])
         else:
             self.store(owner, name, values)
+
+    # ---- collections ----
+
+    def entries(self, value: Any, key: str | None) -> Values:
+        """Without a key, any entry may be meant."""
+        if type(value) is not dict or id(value) in self.escaped or (
+                key is None and len(value) > ITEMS_MAX):
+            return self.escape([value])
+        return [one for name in [_ANY_KEY, *(value if key is None else [key])]
+                for one in self.load(value, name, value)]
+
+    def set_entry(self, value: Any) -> None:
+        """The new entry escapes."""
+        self.store(value, _ANY_KEY, [UNKNOWN])
+
+    def items(self, value: Any) -> Values:
+        if type(value) in (list, tuple) and len(value) <= ITEMS_MAX and (
+                id(value) not in self.escaped):
+            return list(value)
+        return self.escape([value])
 
     # ---- calls ----
 

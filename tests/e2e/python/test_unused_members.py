@@ -62,6 +62,8 @@ CONFIGS = (
 FOLLOWED = (
     "def f(t): return edited.c.v",
     "def f(t): return (t or c).v",
+    "def g(d): return d.v + 71\nmodels = {None: g}\ndef f(t): return models[t](c)",
+    "def g(d): return d.v + 71\nhooks = [g]\ndef f(t):\n for h in hooks: return h(c)",
     "@dataclasses.dataclass\nclass M:\n d: object; k: int = 71; j: int = 81\n"
     " e: int = dataclasses.field(default_factory=lambda: 71)\n"
     " def __post_init__(s): s.w = s.d.v + s.k + s.e\ndef f(t): return M(c).w",
@@ -80,6 +82,9 @@ FOLLOWED = (
 ESCAPING = (
     "def f(t): return copy.copy(c).v",
     "def f(t): return [c][0].v",
+    "e = {}\ndef f(t):\n e[t] = copy.copy\n return e[t](c).v",
+    "e = {}\ndef f(t):\n e.update(g=copy.copy)\n return e['g'](c).v",
+    "e = []\ndef f(t):\n e.append(copy.copy)\n for g in e: return g(c).v",
     "@functools.singledispatch\ndef g(k, d): pass\ng.register(int, lambda k, d: d.v)\n"
     "def f(t): return g(1, c)",
     "def f(t): return (d := c) and d.v",
