@@ -3,7 +3,8 @@
 script gets all of it back, and no callback is called twice.
 
 The variables that they can reach are compared with their values at the start of optimize. The file
-has a pickle of each changed one, then a pickled index, and finally the offset of that.
+has a pickle of each changed one, then a pickled index, and finally the offset of that. The
+pickles share their memo, so that an object in two variables stays one object.
 """
 from __future__ import annotations
 
@@ -106,13 +107,13 @@ class _Variable:
 class _Pickler(pickle.Pickler):
     """Saves the objects whose ids are in `names` by name, except that of `own_id`."""
 
-    def __init__(self, file: BinaryIO, names: dict[int, str], own_id: int | None) -> None:
+    def __init__(self, file: BinaryIO, names: dict[int, str]) -> None:
         super().__init__(file, protocol=5)  # Earlier ones copy arrays.
         self._names = names
-        self._own_id = own_id
+        self.own_id: int | None = None
 
     def persistent_id(self, one: Any) -> str | None:
-        return None if id(one) == self._own_id else self._names.get(id(one))
+        return None if id(one) == self.own_id else self._names.get(id(one))
 
 
 class _Unpickler(pickle.Unpickler):
@@ -137,26 +138,23 @@ class Snapshot:
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
 
-    def _write(self, variable: _Variable, file: BinaryIO) -> tuple[str, bool, int]:
-        value, offset = variable.get(), file.tell()
+    def _write(self, variable: _Variable, pickler: _Pickler) -> tuple[str, bool]:
+        value = variable.get()
         is_in_place = value is variable.initial
-        _Pickler(file, self._names, id(value) if is_in_place else None).dump(value)
-        return variable.digest, is_in_place, offset
-
-    def _read(self, path: str, offset: int) -> Any:
-        with open(path, "rb") as file:
-            file.seek(offset)
-            return _Unpickler(file, self._shared).load()
+        pickler.own_id = id(value) if is_in_place else None
+        pickler.dump(value)
+        return variable.digest, is_in_place
 
     def _write_changed(self, file: BinaryIO, is_last: bool) -> dict[str, Any]:
         """A variable that takes long is visited only now and then, and in the last snapshot."""
         saved: dict[str, Any] = {}
+        pickler = _Pickler(file, self._names)
         for name, variable in self._variables.items():
             if is_last or variable.is_due():
                 start = time.monotonic()
                 variable.check()
                 if variable.has_changed:
-                    saved[name] = guarded(self._write, variable, file, default=UNPICKLABLE)
+                    saved[name] = guarded(self._write, variable, pickler, default=UNPICKLABLE)
                 variable.visited_at = time.monotonic()
                 variable.cost_s = variable.visited_at - start
             elif variable.has_changed:
@@ -174,9 +172,9 @@ class Snapshot:
         return [type(self._variables[name].initial).__name__ if name == "self" else name
                 for name, entry in saved.items() if entry is UNPICKLABLE]
 
-    def _restore(self, path: str, name: str, digest: str, is_in_place: bool, offset: int) -> None:
+    def _restore(self, unpickler: _Unpickler, name: str, digest: str, is_in_place: bool) -> None:
         variable = self._variables.get(name)
-        value = guarded(self._read, path, offset, default=self)
+        value = guarded(unpickler.load, default=self)
         if variable is None or value is self:
             raise CannotResume(f"the trials changed '{name}', which cannot be restored")
         variable.has_changed = True
@@ -192,7 +190,15 @@ class Snapshot:
         for name, packed in saved.items():
             if isinstance(packed, str):
                 raise CannotResume(f"the trials changed '{name}', which {packed}")
-            self._restore(path, name, *packed)
+        if not saved:
+            return
+        with open(path, "rb") as file:
+            unpickler = _Unpickler(file, self._shared)
+            for name, (digest, is_in_place, *offset) in saved.items():
+                if offset:  # Older files have independent pickles.
+                    file.seek(*offset)
+                    unpickler = _Unpickler(file, self._shared)
+                self._restore(unpickler, name, digest, is_in_place)
 
 
 def read_snapshot(path: str) -> dict[str, Any]:

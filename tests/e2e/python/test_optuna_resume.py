@@ -31,6 +31,7 @@ def variables_come_back(lab):
                 history["values"].append(value)
                 if value < best:
                     best, model, self.best = value, [trial.number], (value, self.data)
+                if trial.number == 0: self.first = history["first"] = [value]
                 return value
         def main():
             calls, tuner, seen, study = 0, Tuner(), [], optuna.create_study()
@@ -43,7 +44,8 @@ def variables_come_back(lab):
                            callbacks=[callback])
             print(best, model, counts, table, other_name, calls, study.user_attrs, np.random.rand(),
                   tuner.best[0], tuner.best[1] is tuner.data, [trial.number for trial in seen],
-                  [(trial.value, trial.user_attrs) for trial in study.trials])
+                  [(trial.value, trial.user_attrs) for trial in study.trials],
+                  tuner.first is history["first"])
         main()
     """, interruptions=2)
 
