@@ -3,6 +3,7 @@
 it would not find the files of the trials that are kept."""
 from __future__ import annotations
 
+import functools
 import itertools
 import os
 import re
@@ -53,7 +54,10 @@ class _EnvironmentVariable(Location):
 def _members(value: Any, digester: Digester) -> list[Location]:
     kind = type(value)
     if issubclass(kind, types.FunctionType):
-        return [_Default(value, str(index)) for index in range(len(value.__defaults__ or ()))]
+        return [*(_Default(value, str(index)) for index in range(len(value.__defaults__ or ()))),
+                *_members(value.__kwdefaults__, digester)]
+    if kind is functools.partial:
+        return _members(value.keywords, digester)
     if issubclass(kind, type):
         return [Location(value, key) for key in vars(value) if digester.is_user_class(value)]
     members = vars(value) if digester.is_plain_class(kind) else value

@@ -31,7 +31,8 @@ _TEXTS = {
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
-               "not see that. Use --new {for_driver}, or trial.set_user_attr for results",
+               "not see that. Use --new {for_driver} with an empty study, or return results with "
+               "trial.set_user_attr or in a file for each trial",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "
