@@ -30,10 +30,13 @@ _SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR", "FAST", "CHECK", "BORROW"
 
 
 def _is_empty(value: Any) -> bool:
-    """Also a table without rows, and an array that starts with zeros or NaN."""
+    """Also a table without rows, and a list or an array that starts with None, zeros or NaN."""
     kind = type(value)
     if kind is dict and len(value) <= PARTS_MAX:
         return all(type(column) is list and not column for column in value.values())
+    if kind is list and len(value) > RECORD_ITEMS_MAX:
+        return all(one is None or (type(one) in (int, float) and not one)
+                   for one in value[:PARTS_MAX])
     if issubclass(kind, (list, dict, set, str, collections.deque)):
         return not value
     if kind.__name__ == "ndarray":
@@ -76,7 +79,8 @@ def _has_score(value: Any, params: Mapping[str, Any]) -> bool:
     """A parameter, a flag, or data that is loaded once is the same in any process."""
     parts = value[:RECORD_ITEMS_MAX] if type(value) is tuple else [value]
     if issubclass(type(value), dict):
-        parts = [one for key, one in itertools.islice(value.items(), PARTS_MAX) if type(key) is str]
+        parts = [one for key, one in itertools.islice(value.items(), PARTS_MAX)
+                 if type(key) is str and type(one) is not int]
     return any(type(one) is not bool and hasattr(type(one), "__float__")
                and getattr(one, "ndim", 0) == 0
                and all(one is not param for param in params.values()) for one in parts)
@@ -189,10 +193,13 @@ class CollectedResults:
         return {f"{alias}{bracket}{key}" for scope in _scopes()
                 for alias, one in list(scope.items()) if one is value}
 
-    def _setters(self, name: str) -> set[str]:
-        """The helpers that always assign it, and those that always call one of them."""
+    def _setters(self, name: str, later: list[Instructions]) -> set[str]:
+        """The functions that always assign it, and those that always call one of them. Another
+        search names the objective without calling it."""
+        searches_again = any(one.argval in ("minimize", "maximize", "optimize")
+                             for code in later for one in code)
         codes = {one.__name__: list(dis.get_instructions(one))
-                 for one in list(self._used.functions.values())[1:]}
+                 for one in list(self._used.functions.values())[int(searches_again):]}
         direct = {function for function, code in codes.items()
                   if (start := _until(code, {name.rpartition(".")[2]}, set()))
                   and start[-1].opname.startswith("STORE")}
@@ -201,11 +208,11 @@ class CollectedResults:
 
     def _is_read(self, name: str, later: list[Instructions]) -> bool:
         """A final training may set it first."""
-        setters = self._setters(name)
+        setters = self._setters(name, rest := later[:len(user_frames(is_users))])
         others = {one.__name__ for one in self._used.functions.values()} | {
             one.co_name for frame in user_frames(is_users) for one in nested_code(frame.f_code)}
         before: Instructions = []
-        for code in later[:len(user_frames(is_users))]:
+        for code in rest:
             if start := _until(code, setters, others):
                 later = [before + start]
             if start or any(one.argval in others for one in code if one.opcode in dis.hasname):

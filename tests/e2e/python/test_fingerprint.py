@@ -331,6 +331,8 @@ class FingerprintTest(unittest.TestCase):
                 ("m = None", "m = object()", "str(m)", "m"),
                 ("m = {}", "m[t.number] = loss", "str(m)", "m"),
                 ("b = {}", "if loss < b.get('a', 9): b['a'] = loss", "", "b"),
+                ("m = [None] * 4", "m[t.number] = loss", "str(m)", "m"),
+                ("m = None\nclass T: number = 0", "m = object()", "f(T); str(m)", None),
                 ("m = []", "m.append(loss)", "", None),
                 ("m = None", "if m is None: m = [1]", "", None),
                 ("m = {'x': 0}", "m.update(t); str(m['x'])", "", None),
