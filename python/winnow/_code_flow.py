@@ -177,7 +177,7 @@ class CodeFlow(ast.NodeVisitor):
         self._flow.escape(self.visit(node.slice))
         owners = self.visit(node.value)
         for owner in owners if isinstance(node.ctx, ast.Store) else ():
-            self._flow.set_entry(owner)
+            self._flow.set_entry(owner, _text(node.slice) is None)
         return [one for owner in owners for one in self._flow.entries(owner, _text(node.slice))]
 
     def visit_Compare(self, node: ast.Compare) -> Values:
@@ -193,8 +193,8 @@ class CodeFlow(ast.NodeVisitor):
 
     def visit_BoolOp(self, node: ast.BoolOp) -> Values:
         tested = [one for operand in node.values[:-1] for one in self.visit(operand)]
-        self._flow.escape(one for one in tested
-                          if hasattr(type(one), "__bool__") or hasattr(type(one), "__len__"))
+        self._flow.escape(one for one in tested if not (type(one) is dict and one)
+                          and (hasattr(type(one), "__bool__") or hasattr(type(one), "__len__")))
         return tested + self.visit(node.values[-1])
 
     def visit_IfExp(self, node: ast.IfExp) -> Values:
@@ -225,7 +225,7 @@ class CodeFlow(ast.NodeVisitor):
         if type(owner) is not dict:
             return flow.call_any(flow.attribute(owner, name), arguments)
         if name != "get":
-            flow.set_entry(owner)
+            flow.set_entry(owner, name == "setdefault" and key is None)
         found = [] if name == "update" else flow.entries(owner, key)
         return found + flow.call(UNKNOWN, arguments)
 

@@ -41,6 +41,8 @@ _JUMPS = frozenset(dis.hasjrel + dis.hasjabs)
 # The names and ids of the collections that were empty until trials of this process filled them.
 # A rerun that skips those trials has them empty in its later searches.
 _filled: set[tuple[str, int]] = set()
+# Likewise, the names of the attributes and entries that they have added.
+_added: set[str] = set()
 
 
 def is_users(path: object) -> bool:
@@ -102,7 +104,7 @@ def import_hashes(names: list[str], ranges: bool) -> dict[str, str]:
 
 
 def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
-    """The objects and classes whose attributes are values, each with the names of all it has."""
+    """The objects, classes and dicts whose members are values, each with all its keys."""
     found = {**{name.rpartition(".")[0]: one.holder for name, one in used.locations.items()},
              **used.values, **used.owners}
     is_plain = Digester(is_users).is_plain_class
@@ -110,7 +112,14 @@ def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
                if is_plain(type(one))}
     holders.update((kind.__name__, (kind, [key for key, one in vars(kind).items()
                                            if is_setting(key, one)])) for kind in used.classes())
+    holders.update((name, (one, [key for key in one if type(key) is str]))
+                   for name, one in used.values.items()
+                   if type(one) is dict and 0 < len(one) <= PARTS_MAX)
     return holders
+
+
+def _member_name(name: str, holder: Any, key: str) -> str:
+    return f"{name}[{key}]" if type(holder) is dict else f"{name}.{key}"
 
 
 def _unwrap(function: Any) -> tuple[str, Any]:
@@ -209,10 +218,19 @@ class Fingerprint:
 
     def state(self, later: Fingerprint) -> set[str]:
         """The values that trials have changed, such as counters."""
+        _added.update(later.values.keys() - self.values.keys())
         _filled.update((name, id(later.used.values.get(name)))
                        for name in self._empty - later._empty)
         return {name for name in {*self.values, *later.values}
                 if later.values.get(name) != self.values.get(name)}
+
+    def _members(self, state: Set[str]) -> dict[str, Any]:
+        """The keys of each holder, and the members that trials have added. The hash of an unchanged
+        dict covers its keys."""
+        added = sorted(_added)
+        return {name: [keys, [one for one in added if one.startswith((f"{name}.", f"{name}["))]]
+                for name, (holder, keys) in self._holders.items()
+                if type(holder) is not dict or name in state}
 
     def tag(self, state: Set[str]) -> str:
         """The text to store. Of a value that is state, it has only the other parts."""
@@ -223,7 +241,7 @@ class Fingerprint:
             elif name in self.values:
                 values[name] = self.values[name]
         code = dict(self.code)
-        members: dict[str, Any] = {name: keys for name, (_, keys) in self._holders.items()}
+        members = self._members(state)
         while True:
             timeless = {name: one for name, one in self._timeless.items() if name in values}
             read = {name: one for name, one in self.unused.digests.items() if name in values}
@@ -254,15 +272,18 @@ class Fingerprint:
         return code not in self.unused.names
 
     def _changed_values(self, stored: dict[str, Any]) -> list[str]:
-        """With the attributes that were added or removed."""
+        """With the members that were added or removed."""
         names = [name for name, digest in self.values.items()
                  if stored["values"].get(name, digest) != digest]
         if "members" not in stored:  # Its release stored collections that trials had filled.
             return [name for name in names if name not in self._empty]
-        known = {*self.values, *stored["values"]}
-        return names + [f"{name}.{key}" for name, (holder, keys) in self._holders.items()
-                        for key in sorted({*keys} ^ {*stored["members"].get(name, keys)})
-                        if f"{name}.{key}" in known and self.unused.is_input(holder, key)]
+        known = {*self.values, *stored["values"]} - _added
+        for name, (holder, keys) in self._holders.items():
+            earlier, added = stored["members"].get(name, (keys, ()))
+            names += [member for key in sorted({*keys} ^ {*earlier})
+                      if (member := _member_name(name, holder, key)) in known
+                      and member not in added and self.unused.is_input(holder, key)]
+        return names
 
     def compare(self, tag: str, state: Set[str] = frozenset()) -> tuple[str | None, list[str]]:
         """Returns the name of the stored function if it is another one, and what has changed."""

@@ -74,6 +74,7 @@ class ObjectFlow:
         self._stored: dict[tuple[int, str], dict[int, Any]] = {}
         self._made: dict[Hashable, Any] = {}
         self.read: set[tuple[int, str]] = set()
+        self.growing: set[int] = set()  # The ids of dicts that get computed keys, as caches do.
         self.escaped: dict[int, Any] = {id(UNKNOWN): UNKNOWN}
         self.functions: dict[types.FunctionType, bool] = {}  # Whether their results escape.
         self._walker = _Walker(is_user_file, self.escaped)
@@ -162,8 +163,9 @@ class ObjectFlow:
         return [one for name in [_ANY_KEY, *(value if key is None else [key])]
                 for one in self.load(value, name, value)]
 
-    def set_entry(self, value: Any) -> None:
+    def set_entry(self, value: Any, is_computed: bool) -> None:
         """The new entry escapes."""
+        self.growing |= {id(value)} if is_computed else set()
         self.store(value, _ANY_KEY, [UNKNOWN])
 
     def items(self, value: Any) -> Values:
@@ -214,6 +216,8 @@ class ObjectFlow:
     def _set_fields(self, instance: Any, arguments: Arguments) -> None:
         """As the constructor of a dataclass does."""
         kind = type(instance)
+        if arguments.positional:  # The order of the fields matters.
+            self.read.add((id(kind.__init__), "__code__"))
         names = kind.__init__.__code__.co_varnames[1:]
         for name, values in *zip(names, arguments.positional), *arguments.keywords.items():
             self.store(instance, name, values)

@@ -60,7 +60,8 @@ class UnusedMembers:
         for one in every.looked_up:
             flow.escape(flow.load(one.holder, one.key, one.holder))
         _follow(objective, flow)
-        reached = {name for name, one in every.functions.items() if one in flow.functions}
+        reached = {name for name, one in every.functions.items()
+                   if one in flow.functions or self._is_read(one, "__code__")}
         if skipped := _imports_of(one for one in every.functions.values()
                                   if one not in flow.functions):
             skipped -= _imports_of(flow.functions)
@@ -77,7 +78,9 @@ class UnusedMembers:
         return id(holder) in self._flow.escaped or (id(holder), key) in self._flow.read
 
     def is_input(self, holder: Any, key: str) -> bool:
-        """Whether the objective may read that attribute, and does not make it itself."""
+        """Whether the objective may read that member, and does not make it itself."""
+        if type(holder) is dict:
+            return self._is_read(holder, key) and id(holder) not in self._flow.growing
         return self._is_read(holder, key) and not any(
             (one.opname, one.argval) == ("STORE_ATTR", key) for function in self._flow.functions
             for one in instructions(function.__code__)[0])

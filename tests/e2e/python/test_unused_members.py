@@ -61,7 +61,7 @@ CONFIGS = (
 )
 FOLLOWED = (
     "def f(t): return edited.c.v",
-    "def f(t): return (t or c).v",
+    "def f(t):\n t = t or c\n return t.v",
     "def g(d): return d.v + 71\nmodels = {None: g}\ndef f(t): return models[t](c)",
     "def g(d): return d.v + 71\nhooks = [g]\ndef f(t):\n for h in hooks: return h(c)",
     "@dataclasses.dataclass\nclass M:\n d: object; k: int = 71; j: int = 81\n"
@@ -114,6 +114,9 @@ ESCAPING = (
 VERSIONS = (
     ("class C: g = %s\ndef f(t): return C.g([1, 2])", "min", "max"),
     ("class C: g = %s\ndef f(t): return C.g('a/b')", "os.path.dirname", "os.path.basename"),
+    ("@dataclasses.dataclass\nclass C: %s\ndef f(t): return C(1, 2).a",
+     "a: int; b: int", "b: int; a: int"),
+    ("d = {%s'n': 1}\ndef f(t):\n d.update(x=1)\n return dict(**d)", "", "'k': 1, "),
     ("d = [%s]\ndef f(t): return len(d)", "", "1"),
     ("d = {%s'n': 1}\ndef f(t): return 'k' in d", "", "'k': 1, "),
     ("class C: k = 1\nc = C()\n%s\ndef f(t): return c.k", "", "c.k = 2"),
@@ -136,7 +139,10 @@ class UnusedMembersTest(unittest.TestCase):
         with unittest.mock.patch.dict(sys.modules, edited=module):
             exec(compile(IMPORTS + source, str(path), "exec"), vars(module))
             fingerprint = Fingerprint(module.f, {}, False)
-            return fingerprint, fingerprint.tag(set()), module.f(None)
+            fingerprint.tag(set())  # As a comparison does, it looks at the unused members first.
+            result = module.f(None)
+            state = fingerprint.state(Fingerprint(module.f, {}, False))
+            return fingerprint, fingerprint.tag(state), result
 
     def check(self, source, numbers):
         _, tag, result = self.load(source)
