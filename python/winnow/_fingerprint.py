@@ -114,7 +114,7 @@ def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
                                            if is_setting(key, one)])) for kind in used.classes())
     holders.update((name, (one, [key for key in one if type(key) is str]))
                    for name, one in used.values.items()
-                   if type(one) is dict and 0 < len(one) <= PARTS_MAX)
+                   if type(one) is dict and len(one) <= PARTS_MAX)
     return holders
 
 
@@ -225,12 +225,15 @@ class Fingerprint:
                 if later.values.get(name) != self.values.get(name)}
 
     def _members(self, state: Set[str]) -> dict[str, Any]:
-        """The keys of each holder, and the members that trials have added. The hash of an unchanged
-        dict covers its keys."""
-        added = sorted(_added)
-        return {name: [keys, [one for one in added if one.startswith((f"{name}.", f"{name}["))]]
-                for name, (holder, keys) in self._holders.items()
-                if type(holder) is not dict or name in state}
+        """For each holder: its keys, the members that trials have added, and the initial hashes of
+        the entries that they change. The hash of an unchanged dict covers its keys."""
+        found = {}
+        for name, (holder, keys) in self._holders.items():
+            added = [one for one in sorted(_added) if one.startswith((f"{name}.", f"{name}["))]
+            initial = {one: self.values.get(one) for one in state if one.startswith(f"{name}[")}
+            if initial or type(holder) is not dict:
+                found[name] = keys, added, initial
+        return found
 
     def tag(self, state: Set[str]) -> str:
         """The text to store. Of a value that is state, it has only the other parts."""
@@ -279,7 +282,9 @@ class Fingerprint:
             return [name for name in names if name not in self._empty]
         known = {*self.values, *stored["values"]} - _added
         for name, (holder, keys) in self._holders.items():
-            earlier, added = stored["members"].get(name, (keys, ()))
+            earlier, added, initial = stored["members"].get(name, (keys, (), {}))
+            if any(self.values.get(one) != digest for one, digest in initial.items()):
+                continue  # The script has loaded its earlier results, with what it had added.
             names += [member for key in sorted({*keys} ^ {*earlier})
                       if (member := _member_name(name, holder, key)) in known
                       and member not in added and self.unused.is_input(holder, key)]

@@ -134,7 +134,7 @@ class Restart:
 
     def check_other_processes(self) -> None:
         """After the trials. Each process has its own best score, but they share the files."""
-        changed = self._variables.changed_scores(self._last_params)
+        changed = self._variables.changed_scores(self._last_params) if self._is_first_call else {}
         names = [name for name in changed
                  if changed[name] and self._variables.is_carried_over(name)]
         if names and self._was_shared and self._files.sizes_since(self._since):

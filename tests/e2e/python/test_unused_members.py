@@ -13,6 +13,7 @@ import unittest.mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "python"))
 
+from winnow import _fingerprint  # noqa: E402
 from winnow._fingerprint import Fingerprint  # noqa: E402
 
 IMPORTS = ("import argparse, contextlib, copy, dataclasses, functools, operator, os, string\n"
@@ -116,7 +117,7 @@ VERSIONS = (
     ("class C: g = %s\ndef f(t): return C.g('a/b')", "os.path.dirname", "os.path.basename"),
     ("@dataclasses.dataclass\nclass C: %s\ndef f(t): return C(1, 2).a",
      "a: int; b: int", "b: int; a: int"),
-    ("d = {%s'n': 1}\ndef f(t):\n d.update(x=1)\n return dict(**d)", "", "'k': 1, "),
+    ("d = {%s}\ndef f(t):\n d.update(x=1)\n return dict(**d)", "", "'k': 1, "),
     ("d = [%s]\ndef f(t): return len(d)", "", "1"),
     ("d = {%s'n': 1}\ndef f(t): return 'k' in d", "", "'k': 1, "),
     ("class C: k = 1\nc = C()\n%s\ndef f(t): return c.k", "", "c.k = 2"),
@@ -134,6 +135,7 @@ class UnusedMembersTest(unittest.TestCase):
     def load(self, source, saved=None):
         """Returns its fingerprint, its tag and its result."""
         (path := next(self.paths)).write_text(IMPORTS + (saved or source))
+        _fingerprint._filled.clear()  # As in a new process.
         module = types.ModuleType("edited")
         module.__file__ = str(path)
         with unittest.mock.patch.dict(sys.modules, edited=module):
@@ -172,6 +174,11 @@ class UnusedMembersTest(unittest.TestCase):
                 with self.subTest(source):
                     self.assertNotEqual(old[2], new[2])
                     self.assertTrue(new[0].compare(old[1])[1])
+
+    def test_reloaded_results(self):
+        use = "\ndef f(t):\n best.update(loss=1)\n return str(best)"
+        tag = self.load("best = {'loss': 9}" + use)[1]
+        self.assertEqual(self.load("best = {'loss': 1, 'test': 2}" + use)[0].compare(tag)[1], [])
 
     def test_added_entry(self):
         use = "\ndef f(t): return c.get('v', 1)"
