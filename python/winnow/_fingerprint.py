@@ -22,7 +22,7 @@ from typing import Any
 from winnow._caches import cached_data
 from winnow._dependencies import Dependencies, imported_names, instructions, is_setting
 from winnow._digest import Digester, TimelessDigester, attributes, text_hash
-from winnow._inspection import guarded
+from winnow._inspection import guarded, user_frames
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._run_times import TIMES_MAX, NewTime
 from winnow._unused_members import UnusedMembers
@@ -116,6 +116,13 @@ def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
                    for name, one in used.values.items()
                    if type(one) is dict and len(one) <= PARTS_MAX)
     return holders
+
+
+def _script_strings() -> str:
+    """A hash that changes if an edit of the callers adds a key, but not with `trials`."""
+    constants = [one.argval for frame in user_frames(is_users)
+                 for one in instructions(frame.f_code)[0] if one.opcode in dis.hasconst]
+    return text_hash(repr([one for one in constants if type(one) in (str, tuple)]))[:HASH_CHARS]
 
 
 def _member_name(name: str, holder: Any, key: str) -> str:
@@ -244,13 +251,14 @@ class Fingerprint:
             elif name in self.values:
                 values[name] = self.values[name]
         code = dict(self.code)
-        members = self._members(state)
+        members, script = self._members(state), _script_strings()
         while True:
             timeless = {name: one for name, one in self._timeless.items() if name in values}
             read = {name: one for name, one in self.unused.digests.items() if name in values}
             text = json.dumps({"name": self.name[:100], "python": sys.implementation.cache_tag,
                                "root": self.root, "code": code, "values": values,
-                               "timeless": timeless, "read": read, "members": members})
+                               "timeless": timeless, "read": read, "members": members,
+                               "script": script})
             if len(text) <= TAG_CHARS_MAX:
                 return text
             (members or max(values, code, key=len)).popitem()
@@ -283,7 +291,8 @@ class Fingerprint:
         known = {*self.values, *stored["values"]} - _added
         for name, (holder, keys) in self._holders.items():
             earlier, added, initial = stored["members"].get(name, (keys, (), {}))
-            if any(self.values.get(one) != digest for one, digest in initial.items()):
+            if any(self.values.get(one) != digest for one, digest in initial.items()) and (
+                    stored["script"] == _script_strings()):
                 continue  # The script has loaded its earlier results, with what it had added.
             names += [member for key in sorted({*keys} ^ {*earlier})
                       if (member := _member_name(name, holder, key)) in known

@@ -312,6 +312,16 @@ class FingerprintTest(unittest.TestCase):
             search = self.resumable(setup, body, after=after)[1]
             self.assertEqual(search(1) + search(2), "")
 
+    def test_reloaded_results(self):
+        source = ("p = dict(%s **saved)\ndef f(t):\n print('called'); p.update(x=t['x'])\n"
+                  " return len(p)\nsearch(f)\nsaved.update(x=p['x'], test=1)")
+        scope = {"saved": {}, "search": functools.partial(winnow.minimize, space=UNIT, trials=1,
+                                                          home=self.directory / "lab")}
+        for defaults, calls in ("k=1,", 1), ("k=1,", 0), ("k=1, w=2,", 1):
+            with contextlib.redirect_stdout(io.StringIO()) as said:
+                exec(source % defaults, {**cell(""), **scope})
+            self.assertEqual(said.getvalue().count("called"), calls)
+
     def test_cache_that_an_earlier_search_has_filled(self):
         source = ("class C: pass\nc, cache = C(), {}\nc.n = 1\ndef f(t):\n print('called')\n"
                   " if not hasattr(c, 'data'): c.data = 1\n return cache.setdefault('a', c.data)")

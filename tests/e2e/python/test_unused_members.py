@@ -175,11 +175,6 @@ class UnusedMembersTest(unittest.TestCase):
                     self.assertNotEqual(old[2], new[2])
                     self.assertTrue(new[0].compare(old[1])[1])
 
-    def test_reloaded_results(self):
-        use = "\ndef f(t):\n best.update(loss=1)\n return str(best)"
-        tag = self.load("best = {'loss': 9}" + use)[1]
-        self.assertEqual(self.load("best = {'loss': 1, 'test': 2}" + use)[0].compare(tag)[1], [])
-
     def test_added_entry(self):
         use = "\ndef f(t): return c.get('v', 1)"
         tag = self.load("c = {'n': 1}" + use)[1]
