@@ -167,8 +167,11 @@ class CodeFlow(ast.NodeVisitor):
         return self._variable("".join(self._function.__code__.co_varnames[:1]))
 
     def _is_own_super(self, node: ast.Call) -> bool:
-        return (_is_name(node.func, "super") and not node.args and not self._depth
-                and "__class__" in self._cells)
+        if not _is_name(node.func, "super") or self._depth or "__class__" not in self._cells:
+            return False
+        own = [self._cells["__class__"].cell_contents.__name__,
+               *self._function.__code__.co_varnames[:1]]
+        return list(map(ast.unparse, node.args)) in ([], own)
 
     def _attribute(self, owner: ast.AST, name: str) -> Values:
         return [one for value in self.visit(owner) for one in self._flow.attribute(value, name)]

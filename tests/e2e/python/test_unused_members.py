@@ -47,9 +47,11 @@ class T:
         return lambda t: g(t) + T.level
 class U(T):
     def train(self, t): return super().train(t)
+class V(U):
+    def train(self, t): return super(V, self).train(t)
 tuner = T()
 f = """
-METHODS = ("T().train", "T()", "U().train", "T().closure()", "lambda t: tuner.train(t)",
+METHODS = ("T().train", "T()", "V().train", "T().closure()", "lambda t: tuner.train(t)",
            "tuner.decorated", "tuner.by_library", "tuner.cached", "tuner.checks", "tuner.maps",
            "functools.partial(T.train, tuner)")
 # Each has the way to read `v`.
