@@ -116,7 +116,9 @@ void shared_files_read(const struct trial *trial,
         AUTO_FREE char *dir = real_or_same(shared);
         AUTO_FREE char *times =
             optuna_sweep_path(trial->sweep->spec, OPTUNA_CALLBACK_TIMES);
-        write_scan_run(writes, dir, times);
+        AUTO_FREE char *checked =
+            optuna_sweep_path(trial->sweep->spec, OPTUNA_CHECKED_FILES);
+        write_scan_run(writes, dir, times, checked);
     }
     for (size_t i = 0; trial->watched && i < manifest->files.len
                        && !atomic_load(&trial->agent->hurry);

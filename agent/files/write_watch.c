@@ -18,7 +18,7 @@
 #define SIBLINGS_MAX   256
 #define FILES_MAX      512
 
-#define CALLBACK_BYTES_MAX (1 << 20)
+#define DRIVER_BYTES_MAX (1 << 20)
 
 /* Users edit sources during a sweep. Checkpoint directories are named after their
  * sweep, and each trial has its own below. */
@@ -38,7 +38,7 @@ static bool may_collide(const char *name)
  * the time of the last status change, which copying and renaming set too. */
 static bool was_written_by_callback(const char *path, const char *callback_times)
 {
-    AUTO_STRBUF struct strbuf text = STRBUF_INIT(CALLBACK_BYTES_MAX);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(DRIVER_BYTES_MAX);
     struct stat status;
     if (callback_times[0] == '\0' || stat(path, &status) != 0
         || fsx_read_file(callback_times, &text, NULL) != ERR_OK) {
@@ -57,19 +57,33 @@ static bool was_written_by_callback(const char *path, const char *callback_times
     return is_within;
 }
 
+static bool has_line(struct str text, const char *wanted)
+{
+    for (struct str line; str_split_next(&text, '\n', &line);) {
+        if (str_eq_c(line, wanted)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void write_scan_run(struct trial_writes *writes,
                     const char *path,
-                    const char *callback_times)
+                    const char *callback_times,
+                    const char *checked_files)
 {
     CLEANUP(trial_manifest_fini) struct trial_manifest all = { .workdir = NULL };
     manifest_add_tree(&all, (struct file_search){ PLACE_PROJECT, FILE_REPLACED, path,
                                                   .since = writes->scan_since,
                                                   .entries_max = ENTRIES_MAX,
                                                   .siblings_max = SIBLINGS_MAX });
+    AUTO_STRBUF struct strbuf checked = STRBUF_INIT(DRIVER_BYTES_MAX);
+    bool has_list = fsx_read_file(checked_files, &checked, NULL) == ERR_OK;
     for (size_t i = 0;
          i < all.files.len && map_str_len(&writes->scanned.by_name) < FILES_MAX; i++) {
         const struct trial_file *file = all.files.ptr[i];
         if (!file->is_link && may_collide(file->name)
+            && !(has_list && has_line(strbuf_str(&checked), file->path))
             && !was_written_by_callback(file->path, callback_times)) {
             file_versions_add(&writes->scanned, file->path, file->path);
         }

@@ -78,11 +78,13 @@ const char *write_watches_overlap(const struct map_u64 *watches,
                                   uint32_t sweep,
                                   const struct file_versions *set,
                                   struct timespec since);
-/* Reads a bounded number of entries, nearest to the top. `callback_times` is the path
- * of OPTUNA_CALLBACK_TIMES, or empty. Blocking; any thread. */
+/* Reads a bounded number of entries, nearest to the top. The last two arguments are the
+ * paths of OPTUNA_CALLBACK_TIMES and OPTUNA_CHECKED_FILES, or empty. Blocking; any
+ * thread. */
 void write_scan_run(struct trial_writes *writes,
                     const char *path,
-                    const char *callback_times);
+                    const char *callback_times,
+                    const char *checked_files);
 
 void trial_writes_fini(struct trial_writes *writes);
 void write_watches_fini(struct map_u64 *watches);

@@ -22,6 +22,9 @@
 /* Has a line with the Unix time in milliseconds whenever the script's callbacks start,
  * and with its negative when they end. */
 #define OPTUNA_CALLBACK_TIMES "callback-times"
+/* Has a line with the real path of each output that the script's driver has seen a
+ * trial write. The driver knows whether trials may share it. */
+#define OPTUNA_CHECKED_FILES "checked-files"
 
 /* Of a file in that directory. Empty for other sweeps. */
 char *optuna_sweep_path(const struct sweep_spec *spec, const char *name);

@@ -222,12 +222,12 @@ const struct verb cli_optuna = {
     .args = "[OPTIONS] [PYTHON] SCRIPT [ARG...]",
     .summary = "Run an unchanged Optuna script, with its trials on agents",
     .text = "Runs SCRIPT, in which study.optimize starts a sweep and copies the results into\n"
-               "the script's own study. Trials run one at a time in the script's process, unless\n"
-               "--slots, a pool, resources or n_jobs ask for more. `winnow logs` prints their\n"
+               "the script's own study. Trials run in the script's process, as under Optuna,\n"
+               "unless you pass --slots, a pool or resources. `winnow logs` prints their\n"
                "output. If the script is interrupted or killed, the same command resumes it\n"
                "exactly, or stops and says why.\n\n"
                "OPTIONS are those of `winnow run`, and must precede SCRIPT:\n\n"
-               "  --slots N              concurrent trials (default: the script's n_jobs)\n"
+               "  --slots N              run N trials at a time, in worker processes\n"
                "  --pool KIND            run the trials in batch jobs, such as slurm\n"
                "  --set KEY=VALUE        set a key of the sweep or the pool (repeatable), such as\n"
                "                         run.resources.gpus=1 or search.sampler=gp\n"

@@ -221,15 +221,15 @@ class SweepDriver:
         if self.interrupted:
             raise KeyboardInterrupt
 
-    def wait_for(self, descriptor: int) -> bool:
-        """Waits until it is readable. False once the child has exited."""
+    def wait_for(self, *descriptors: int) -> bool:
+        """Waits until one is readable. False once the child has exited."""
         poller = select.poll()
-        for one in descriptor, self._pipe:
+        for one in *descriptors, self._pipe:
             poller.register(one, select.POLLIN)
         while self._child.poll() is None:
             ready = dict(poller.poll(IDLE_POLL_S * 1000))
             self._read_reports(0)
-            if descriptor in ready:
+            if ready.keys() & descriptors:
                 return True
         return False
 

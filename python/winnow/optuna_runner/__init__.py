@@ -14,7 +14,8 @@ at `optimize`. Optuna is imported only when the script imports it.
 | state, codec | What the driver stores, and what it exchanges with trials |
 | driver, optimize, sweep_file, study_writer | The driver |
 | resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
-| local, server, workers, supervisor | Delegated trials |
+| local, server, workers | Delegated trials |
+| driver_trials, threads, thread_context, races, supervisor | Trials in the driver |
 | objective, storages, agent | Any trial |
 | separate, history, replay | Trials outside the driver |
 """

@@ -19,6 +19,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from winnow._wrapping import wrap_function
+from winnow.optuna_runner import agent
 from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.script_files import OpenFiles, is_log
 
@@ -34,34 +35,45 @@ def _add_to_journal(journal: str, entry: bytes) -> None:
         file.write(entry + b"\0")
 
 
+# For each running trial, by its run id: its journal, and the directories of its earlier attempt.
+_directories: dict[str | None, tuple[str, set[bytes]]] = {}
+
+
+def _mkdir(original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
+    journal, left = _directories.get(agent.run_id(), ("", set()))
+    name = os.fsencode(path)
+    if name in left and os.path.isdir(path):
+        left.remove(name)
+        return
+    original(path, *args, **kwargs)
+    if journal:
+        _add_to_journal(journal, name)
+
+
+@functools.cache
+def _wrap_mkdir() -> None:
+    wrap_function(os, "mkdir", _mkdir)
+
+
 @contextlib.contextmanager
 def reusing_directories(journal: str) -> Iterator[None]:
     """The trial may make the directories that its earlier attempt left."""
-    left = set(_read_journal(journal))
-
-    def mkdir(original: Any, path: Any, *args: Any, **kwargs: Any) -> None:
-        name = os.fsencode(path)
-        if name in left and os.path.isdir(path):
-            left.remove(name)
-            return
-        original(path, *args, **kwargs)
-        _add_to_journal(journal, name)
-
-    previous = os.mkdir
-    wrap_function(os, "mkdir", mkdir)
+    _wrap_mkdir()
+    _directories[agent.run_id()] = journal, set(_read_journal(journal))
     try:
         yield
     finally:
-        os.mkdir = previous
+        del _directories[agent.run_id()]
 
 
-def kill_orphans() -> None:
-    """The subprocesses of this trial's earlier attempt outlive a driver that was killed."""
-    mark = f"WINNOW_RUN_ID={os.environ['WINNOW_RUN_ID']}".encode()
-    current = f"WINNOW_ATTEMPT={os.environ['WINNOW_ATTEMPT']}".encode()
+def kill_subprocesses(of_earlier_attempts: bool) -> None:
+    """The current trial's. They outlive a driver that was killed."""
+    mark = f"WINNOW_RUN_ID={agent.run_id()}".encode()
+    current = f"WINNOW_ATTEMPT={agent.environment()['WINNOW_ATTEMPT']}".encode()
     for pid in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError), io.FileIO(f"/proc/{pid}/environ") as file:
-            if mark in (variables := file.readall().split(b"\0")) and current not in variables:
+            variables = file.readall().split(b"\0")
+            if mark in variables and (current not in variables) == of_earlier_attempts:
                 os.kill(int(pid), signal.SIGKILL)
 
 
@@ -106,11 +118,14 @@ class _Addition:
 
 class Appends:
     """The additions to files of one trial, or of a script after it was interrupted. The file of
-    Optuna's `storage` is left alone."""
+    Optuna's `storage` is left alone. Unless `is_alone`, other trials write to the same file
+    objects, so the additions are only noticed, and cannot be removed."""
 
-    def __init__(self, journal: str, storage: Any = None) -> None:
+    def __init__(self, journal: str, storage: Any = None, is_alone: bool = True) -> None:
         ignored = getattr(getattr(storage, "_backend", None), "_file_path", None)
         self._journal = journal
+        self._run_id = agent.run_id()
+        self._is_alone = is_alone
         self._ignored = ignored and os.path.realpath(ignored)
         self._earlier: dict[str, _Addition] = {}
         self._current: dict[str, _Addition] = {}
@@ -149,7 +164,7 @@ class Appends:
             _add_to_journal(self._journal, json.dumps(vars(addition)).encode())
 
     def _addition_to(self, file: Any, is_new_file: bool = False) -> _Addition | None:
-        with contextlib.suppress(OSError):
+        with contextlib.suppress(OSError, ValueError):  # Another thread may close it.
             path = os.readlink(f"/proc/self/fd/{file.fileno()}")
             if path not in self._current and path != self._ignored and os.path.isfile(path):
                 self._current[path] = _Addition(path, os.path.getsize(path), is_new_file)
@@ -167,12 +182,15 @@ class Appends:
     def _observe(self, file: Any, is_new_file: bool = False) -> None:
         """Binary files are never cut, because their formats may have offsets elsewhere."""
         addition = self._addition_to(file, is_new_file)
-        if addition and isinstance(file, io.TextIOWrapper) and file not in self._delayed:
+        is_removable = self._is_alone and isinstance(file, io.TextIOWrapper)
+        if addition and is_removable and file not in self._delayed:
             raw = getattr(file.buffer, "raw")
             raw.write = functools.partial(self._write, raw, addition)
             self._observed.add(raw)
 
     def _on_open(self, file: Any, is_new_file: bool) -> None:
+        if agent.run_id() != self._run_id:
+            return
         if "a" in file.mode:
             self._observe(file, is_new_file)
         elif isinstance(file, io.TextIOWrapper):
@@ -184,14 +202,14 @@ class Appends:
     @contextlib.contextmanager
     def recording(self, files: OpenFiles) -> Iterator[None]:
         _add_to_journal(self._journal, b"")
-        files.observers["appends"] = self._on_open
+        files.observers[self._journal] = self._on_open
         for file in filter(is_log, files.flush()):
             self._observe(file)
         try:
             yield
         finally:
             files.flush()
-            del files.observers["appends"]
+            del files.observers[self._journal]
             for raw in list(self._observed):
                 del raw.write
 

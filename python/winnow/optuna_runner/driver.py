@@ -62,7 +62,7 @@ class Driver:
         self.package = package
         self.source = source
         self.supervisor = Supervisor()
-        if options.can_use_driver and options.is_sequential(n_jobs=1):
+        if options.uses_driver:
             self.supervisor.start()
         if self.supervisor.crashed is not None:
             options.new = options.study_only = False

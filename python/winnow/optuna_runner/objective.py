@@ -13,7 +13,7 @@ import sys
 import threading
 import traceback
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import optuna
@@ -101,32 +101,37 @@ def log_param(name: str, distribution: Any, value: Any) -> None:
     agent.suggest(escape_name(name), spec, fixed)
 
 
-class _Running:
-    """The trial whose objective is being called. The study has winnow's sampler and pruner only
-    while Optuna asks them, so the objective can inspect or pickle it."""
-
-    current: _Running | None = None
+class _ConnectedTrial:
+    """Its `trial` has a view of the study with winnow's sampler and pruner, but only while Optuna
+    asks them, so the script can inspect or pickle the study at any time."""
 
     def __init__(self, study: Any, trial_id: int, job: dict[str, Any]) -> None:
         self._study = study
         self._pruner = study.pruner if job.get("uses_script_pruner") else AgentPruner()
         self._lock = threading.RLock()
+        self._environment = agent.environment()
         # Repeats of earlier releases' trials must keep their values.
         self.sampler = AgentSampler(study.sampler, job.get("avoids_bounds", False))
-        with self.asking_winnow():
-            self.trial = optuna.Trial(study, trial_id)
+        self.trial = optuna.Trial(self._view(), trial_id)
+        self.trial.study = study
         self.trial._cached_frozen_trial.intermediate_values.clear()  # of an interrupted attempt
+
+    def _view(self) -> Any:
+        view = object.__new__(type(self._study))
+        vars(view).update(vars(self._study), sampler=self.sampler, pruner=self._pruner)
+        return view
 
     @contextlib.contextmanager
     def asking_winnow(self) -> Iterator[None]:
-        study = self._study
+        """The objective may have passed the trial to another thread."""
         with self._lock:
-            before = study.sampler, study.pruner
-            study.sampler, study.pruner = self.sampler, self._pruner
+            before, self.trial.study = self.trial.study, self._view()
+            token = agent.THREAD_ENVIRONMENT.set(self._environment)
             try:
                 yield
             finally:
-                study.sampler, study.pruner = before
+                agent.THREAD_ENVIRONMENT.reset(token)
+                self.trial.study = before
 
     def _suggest(self, original: Any, name: str, distribution: Any) -> Any:
         value = original(name, distribution)
@@ -146,8 +151,12 @@ class _Running:
         return original()
 
 
-def is_running() -> bool:
-    return _Running.current is not None
+# Those whose objective is being called, by the `id` of their `trial`.
+_running: dict[int, _ConnectedTrial] = {}
+
+
+def running_trials() -> list[Any]:
+    return [one.trial for one in list(_running.values())]
 
 
 @functools.cache
@@ -156,8 +165,7 @@ def _patch_trials() -> None:
     def patch(name: str, original: Any) -> None:
         @functools.wraps(original)
         def method(trial: Any, *args: Any, **kwargs: Any) -> Any:
-            running = _Running.current
-            if running is None or running.trial is not trial:
+            if (running := _running.get(id(trial))) is None:
                 return original(trial, *args, **kwargs)
             with running.asking_winnow():
                 return getattr(running, name)(functools.partial(original, trial), *args, **kwargs)
@@ -196,44 +204,19 @@ def _failure(error: BaseException, catch: tuple[Any, ...], codec: Codec) -> dict
 def _collecting_warnings() -> Iterator[list[str]]:
     """After catch_warnings, Python would show each of the script's warnings again."""
     messages: list[str] = []
-    original = warnings.warn
-    setattr(warnings, "warn", lambda message, *_args, **_kwargs: messages.append(str(message)))
+    original, thread = warnings.warn, threading.get_ident()
+
+    def warn(message: Any, category: Any = None, stacklevel: int = 1, **kwargs: Any) -> None:
+        if threading.get_ident() == thread:
+            messages.append(str(message))
+        else:
+            original(message, category, stacklevel + 1, **kwargs)
+
+    setattr(warnings, "warn", warn)
     try:
         yield messages
     finally:
         warnings.warn = original
-
-
-def _evaluate(running: _Running, arguments: dict[str, Any], codec: Codec,
-              check: Callable[[bool], None]) -> dict[str, Any]:
-    """Calls the objective and ends the trial, as Optuna does."""
-    trial = running.trial
-    outcome: dict[str, Any] = {"message": ""}
-    values = state = None
-    pid = os.getpid()
-    try:
-        values = arguments["func"](trial)
-    except optuna.TrialPruned as pruned:
-        state, outcome["message"] = TrialState.PRUNED, str(pruned)
-    except BaseException as error:
-        if os.getpid() != pid:
-            raise
-        # A handler of SIGTERM may exit; the agent then decides whether to retry.
-        if isinstance(error, KeyboardInterrupt) or (
-                isinstance(error, SystemExit) and callable(signal.getsignal(signal.SIGTERM))):
-            raise
-        state, outcome = TrialState.FAIL, _failure(error, arguments["catch"], codec)
-    check(state == TrialState.FAIL)
-    try:
-        with _collecting_warnings() as caught, running.asking_winnow():
-            told = trial.study.tell(trial, values, state)
-        if state is None and told.state == TrialState.FAIL:
-            outcome["message"] = caught[0].rstrip(".") if caught else "no value"
-    except Exception as error:  # From constraints_func, or from converting the values.
-        outcome = _failure(error, (), codec)
-        if not trial.storage.get_trial(trial._trial_id).state.is_finished():
-            trial.storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)
-    return outcome
 
 
 def _log_attributes(attributes: dict[str, Any]) -> None:
@@ -270,25 +253,72 @@ def describe(study: Any, ended: Any, job: dict[str, Any], codec: Codec) -> dict[
             "stop": study._stop_flag, "is_constrained": job.get("is_constrained", False)}
 
 
-def call(study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, Any],
-         codec: Codec, reads: ReadObserver, check: Callable[[bool], None] = lambda has_failed: None
-         ) -> tuple[dict[str, Any], Any]:
-    """Returns the result for the driver, and the ended trial. `check` may raise to keep the trial
-    from ending."""
-    _patch_trials()
-    imported = len(sys.modules)
-    study._thread_local.cached_all_trials = None
-    running = _Running.current = _Running(study, trial_id, job)
-    try:
-        if str(running.trial.number) != agent.ENVIRONMENT["WINNOW_TRIAL"]:
-            agent.log("tag", sweep_file.NUMBER_TAG, str(running.trial.number))
-        with reads.opened_files() as opened:
-            outcome = _evaluate(running, arguments, codec, check)
-    finally:
-        _Running.current = None
-    ended = study._storage.get_trial(trial_id)
-    return {**describe(study, ended, job, codec), **outcome, "opened": opened,
-            "modules": user_modules(imported)}, ended
+class Call:
+    """One call of the objective. `run` may be in another thread than the other steps."""
+
+    def __init__(self, study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, Any],
+                 codec: Codec) -> None:
+        _patch_trials()
+        self._study = study
+        self._arguments = arguments
+        self._job = job
+        self._codec = codec
+        self._imported = len(sys.modules)
+        self._connected = _ConnectedTrial(study, trial_id, job)
+        self._trial = self._connected.trial
+        self._outcome: dict[str, Any] = {"message": ""}
+        self._values = self._state = None
+        if str(self._trial.number) != agent.environment()["WINNOW_TRIAL"]:
+            agent.log("tag", sweep_file.NUMBER_TAG, str(self._trial.number))
+
+    @property
+    def has_raised(self) -> bool:
+        return "error" in self._outcome
+
+    def _evaluate(self) -> None:
+        pid = os.getpid()
+        try:
+            self._values = self._arguments["func"](self._trial)
+        except optuna.TrialPruned as pruned:
+            self._state, self._outcome["message"] = TrialState.PRUNED, str(pruned)
+        except BaseException as error:
+            if os.getpid() != pid:
+                raise
+            # A handler of SIGTERM may exit; the agent then decides whether to retry.
+            if isinstance(error, KeyboardInterrupt) or (
+                    isinstance(error, SystemExit) and callable(signal.getsignal(signal.SIGTERM))):
+                raise
+            self._state = TrialState.FAIL
+            self._outcome = _failure(error, self._arguments["catch"], self._codec)
+
+    def run(self, reads: ReadObserver) -> None:
+        self._study._thread_local.cached_all_trials = None
+        self._study._thread_local.in_optimize_loop = True
+        with reads.opened_files() as self._opened:
+            _running[id(self._trial)] = self._connected
+            try:
+                self._evaluate()
+            finally:
+                del _running[id(self._trial)]
+
+    def _tell(self) -> None:
+        trial = self._trial
+        try:
+            with _collecting_warnings() as caught, self._connected.asking_winnow():
+                told = trial.study.tell(trial, self._values, self._state)
+            if self._state is None and told.state == TrialState.FAIL:
+                self._outcome["message"] = caught[0].rstrip(".") if caught else "no value"
+        except Exception as error:  # From constraints_func, or from converting the values.
+            self._outcome = _failure(error, (), self._codec)
+            if not trial.storage.get_trial(trial._trial_id).state.is_finished():
+                trial.storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)
+
+    def finish(self) -> tuple[dict[str, Any], Any]:
+        """Ends the trial, as Optuna does. Returns the result for the driver, and that trial."""
+        self._tell()
+        ended = self._study._storage.get_trial(self._trial._trial_id)
+        return {**describe(self._study, ended, self._job, self._codec), **self._outcome,
+                "opened": self._opened, "modules": user_modules(self._imported)}, ended
 
 
 def report(result: dict[str, Any], ended: Any, text: str) -> int:

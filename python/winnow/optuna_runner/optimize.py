@@ -26,13 +26,15 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
 from winnow.optuna_runner.attempts import Appends
+from winnow.optuna_runner.driver_trials import DriverTrials, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
-from winnow.optuna_runner.local import LocalTrials, Place, choose_place, explain_options
+from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, all_trials, read_pickle,
                                         user_modules, write_file)
 from winnow.optuna_runner.study_writer import StudyWriter, blank_trial, next_trial_id
+from winnow.optuna_runner.threads import in_threads, thread_count
 from winnow.optuna_runner.trial_warnings import TrialWarnings
 
 if TYPE_CHECKING:
@@ -78,6 +80,7 @@ class OptimizeCall:
         self._started = time.monotonic()
         self._progress: Any = None
         self._process: SweepDriver | None = None
+        self._local: DriverTrials | None = None
         self._latest: _Sweep | None = None
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
@@ -87,7 +90,7 @@ class OptimizeCall:
         self._quickly_saved: int | None = None  # The count, if the snapshot may lack variables.
 
     def is_in_objective(self) -> bool:
-        return objective.is_running()
+        return bool(objective.running_trials())
 
     def owns(self, study: Any) -> bool:
         """Elsewhere than in the driver, a trial has a storage of its own."""
@@ -111,7 +114,7 @@ class OptimizeCall:
                                    f"equivalent of {quoted(unused)}, and runs without")
 
     def _choose_place(self) -> None:
-        self._place = choose_place(self._driver, self._arguments["n_jobs"])
+        self._place = choose_place(self._driver)
         self._keeps_generators = self._place is Place.DRIVER
         requests_gpus = any(key.startswith("run.resources") for key in self._options.settings)
         if self._options.pool is None and self._place is not Place.DRIVER and (
@@ -215,6 +218,7 @@ class OptimizeCall:
         error = self.error and (self._codec.pack(self.error), str(self.error.__cause__ or ""))
         return {
             "count": self._count, "stop": self._study._stop_flag, "error": error,
+            "in_use": self._call.objective_variables if self._local and self._local.busy else (),
             "deferred": list(map(self._codec.pack_trial, self._deferred)),
             "generators": seeds.get_state() if self._keeps_generators else None}
 
@@ -224,7 +228,7 @@ class OptimizeCall:
         self._quickly_saved = None if is_last else self._count
 
     @contextlib.contextmanager
-    def _completing_snapshot(self, local: LocalTrials, sweep: _Sweep) -> Iterator[None]:
+    def _completing_snapshot(self, local: DriverTrials, sweep: _Sweep) -> Iterator[None]:
         """Also after an interruption, unless that has cut a trial or its callbacks short."""
         try:
             yield
@@ -374,8 +378,9 @@ class OptimizeCall:
             self._choose_place()
             if not sweep.job.get("delegates"):
                 self._place, self._keeps_generators = Place.REPLAY, False
-            local = LocalTrials(self._driver, self._study, self._arguments, sweep.job, files,
-                                sweep.writer)
+            local = self._local = DriverTrials(self._driver, self._study, self._arguments,
+                                               sweep.job, files, sweep.writer, sweep.seen,
+                                               self._started)
             with self._completing_snapshot(local, sweep):
                 self._check_end(self._launch(sweep, local), files.name)
         sweep.writer.fail_running()
@@ -401,7 +406,7 @@ class OptimizeCall:
         else:  # Not in the stored job, because `confirm` and `reproduce` must not prune.
             sweep.job["uses_script_pruner"] = True
 
-    def _launch(self, sweep: _Sweep, local: LocalTrials) -> SweepDriver:
+    def _launch(self, sweep: _Sweep, local: DriverTrials) -> SweepDriver:
         files = sweep.files
         self._choose_pruner(sweep)
         with contextlib.ExitStack() as stack:
@@ -414,9 +419,11 @@ class OptimizeCall:
             self._is_stopping = False
             self._stop_if_over(process, files)
             if self._place is Place.WORKERS:
-                stack.enter_context(local.in_workers(listener, process))
+                forked = ForkedTrials(self._driver, self._study, self._arguments, sweep.job, files)
+                stack.enter_context(forked.serving(listener, process))
             elif self._place is Place.DRIVER:
-                for entry in local.in_driver(listener, process, sweep.seen, self._started):
+                run = in_sequence if self._is_sequential else in_threads
+                for entry in stack.enter_context(contextlib.closing(run(local, listener, process))):
                     self._accept(entry, sweep)
                     self._stop_if_over(process, files)
             self._follow(process, sweep)
@@ -430,6 +437,13 @@ class OptimizeCall:
         if state in ("stopped", "failed") and not files.has("stop"):
             notify(f"sweep {files.name} has {state}, so optimize returns without more trials")
         return state in ("stopped", "failed")
+
+    def _capacity_options(self) -> list[str]:
+        if self._is_sequential:
+            return ["--slots=1"] if self._options.is_default else []
+        # Threads that wait for a GPU or a server may outnumber the CPUs.
+        count = thread_count(self._arguments["n_jobs"])
+        return [f"--slots={count}", f"--cpus={count}"] if self._place is Place.DRIVER else []
 
     @contextlib.contextmanager
     def _start(self, files: SweepDirectory) -> Iterator[SweepDriver]:
@@ -447,7 +461,7 @@ class OptimizeCall:
                     shutil.copytree(self._run.directory, packaged, dirs_exist_ok=True,
                                     ignore=shutil.ignore_patterns("results", "history.json"))
                 in_driver = self._place is Place.DRIVER
-                words = ["--slots=1"] if options.is_default(self._arguments["n_jobs"]) else []
+                words = self._capacity_options()
                 is_in_loop = self._record["n_trials"] == 1 and self._driver.replayed
                 if (is_in_loop or self._arguments["show_progress_bar"]) and not options.quiet:
                     words.append("--quiet")
@@ -570,6 +584,7 @@ class OptimizeCall:
         self._driver.inputs[files.name].add_trial(self._record.get("data", {}), result)
         if not self._is_sequential:
             self._warnings.check_shared_files(result, reference)
+            self._warnings.check_shared_variables(reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):
             self._warnings.warn("constraint", ["set_constraint"], reference)
         if self._callbacks and self.error is None:

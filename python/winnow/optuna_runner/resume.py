@@ -65,7 +65,9 @@ class CallRecord:
         function = self._arguments["func"]
         self._used = variables.dependencies(function, *self._callbacks)
         self.signature = variables.call_signature(self._study, function)
-        self._unused = UnusedMembers(function, variables.dependencies(function), is_user_file)
+        own = variables.dependencies(function)
+        self.objective_variables = {*own.values, *own.locations}
+        self._unused = UnusedMembers(function, own, is_user_file)
         self._stamps = timestamps.find(self._driver.started, {**variables.callers_locations(),
                                                               **self._used.locations})
         self._snapshot = Snapshot(self._used, self._study)
@@ -73,6 +75,10 @@ class CallRecord:
     @property
     def words(self) -> set[str]:
         return self._used.words
+
+    def changed_values(self) -> dict[str, Any]:
+        """Of the objective's variables, as of the last snapshot."""
+        return self._snapshot.changed_values(self.objective_variables)
 
     def _identity(self) -> dict[str, Any]:
         """With what a sweep takes from the study, and keeps when it is resumed."""

@@ -8,11 +8,13 @@ from __future__ import annotations
 
 import builtins
 import contextlib
+import contextvars
 import fcntl
 import functools
 import io
 import os
 import shutil
+import threading
 import weakref
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -44,11 +46,34 @@ def is_log(file: Any) -> bool:
     return "+" not in file.mode and ("a" in file.mode or "b" not in file.mode)
 
 
+class FileUses:
+    """The absolute paths of a trial's outputs."""
+
+    def __init__(self) -> None:
+        self.written: set[str] = set()
+        self.read_back: set[str] = set()  # Those of them that it then read.
+        self.appended: set[str] = set()
+
+    def add(self, path: str, mode: str) -> None:
+        if "w" in mode:
+            self.written.add(path)
+        elif "a" in mode:
+            self.appended.add(path)
+        elif "r" in mode and path in self.written and os.path.isfile(path):
+            self.read_back.add(path)
+
+
+# Those of the current trial, if the process runs several at a time.
+THREAD_USES: contextvars.ContextVar[FileUses] = contextvars.ContextVar("uses")
+
+
 class OpenFiles:
     """The files that the script has open for writing, and the directories that it has made."""
 
     def __init__(self) -> None:
-        self._files: weakref.WeakSet[Any] = weakref.WeakSet()
+        self._openers: weakref.WeakKeyDictionary[Any, threading.Thread]
+        self._openers = weakref.WeakKeyDictionary()
+        self._flushing = threading.RLock()  # Two at a time could reorder the text.
         self.directories: set[str] = set()  # Made by the driver.
         # They get each file that is opened by name, and whether appending has created it.
         self.observers: dict[str, Callable[[Any, bool], None]] = {}
@@ -77,7 +102,7 @@ class OpenFiles:
         if not isinstance(file, (str, bytes, os.PathLike)):
             return opened
         if mode.strip("rbt"):
-            self._files.add(opened)
+            self._openers[opened] = threading.current_thread()
         for observe in list(self.observers.values()):
             try:  # contextlib.suppress would take longer than most observers.
                 observe(opened, is_new)
@@ -86,12 +111,15 @@ class OpenFiles:
         return opened
 
     def flush(self) -> list[Any]:
-        """Returns those that are still open."""
+        """Returns those that are still open. Leaves out the files of other threads, except the
+        main one."""
+        others = set(threading.enumerate()) - {threading.main_thread(), threading.current_thread()}
         flushed = []
-        for file in list(self._files):
-            with contextlib.suppress(OSError, ValueError):
-                file.flush()
-                flushed.append(file)
+        for reference in self._openers.keyrefs():  # A copy, since threads may open more.
+            if (file := reference()) is not None and self._openers[file] not in others:
+                with self._flushing, contextlib.suppress(OSError, ValueError):
+                    file.flush()
+                    flushed.append(file)
         return flushed
 
     def seek_logs_to_end(self) -> None:
@@ -131,9 +159,7 @@ class ProtectedFiles(OpenFiles):
         self._substitutes: dict[tuple[int, ...], str] = {}
         self.links: dict[str, str] = {}  # The targets that links get if the script makes them.
         self.kept: set[str] = set()  # Paths that the script believes it has deleted.
-        self.written: set[str] = set()  # By the objective.
-        self.read_back: set[str] = set()  # Those of them that it then read.
-        self.appended: set[str] = set()
+        self.uses = FileUses()
 
     def protect(self, private: str, is_driver_host: bool) -> None:
         """`private` is a directory for the trial's copies."""
@@ -141,7 +167,6 @@ class ProtectedFiles(OpenFiles):
         self._directory = os.getcwd()
         # On another host, these do not have the driver's files.
         self._local = () if is_driver_host else (*_LOCAL_DIRECTORIES, os.environ.get("TMPDIR"))
-        self.written, self.read_back = set(), set()
         self._is_active = True
 
     def install(self) -> None:
@@ -168,15 +193,8 @@ class ProtectedFiles(OpenFiles):
         torch.save = save
 
     def _track(self, file: Any, mode: str) -> None:
-        if self._is_active or not isinstance(file, (str, os.PathLike)):
-            return
-        path = os.path.abspath(file)
-        if "w" in mode:
-            self.written.add(path)
-        elif "a" in mode:
-            self.appended.add(path)
-        elif "r" in mode and path in self.written and os.path.isfile(path):
-            self.read_back.add(path)
+        if not self._is_active and isinstance(file, (str, os.PathLike)):
+            THREAD_USES.get(self.uses).add(os.path.abspath(file), mode)
 
     def _path(self, path: Any, options: dict[str, Any]) -> str | None:
         """None if the operation is left alone."""

@@ -18,7 +18,7 @@ from winnow.optuna_runner.codec import Codec, encode_result
 from winnow.optuna_runner.history import History
 from winnow.optuna_runner.reruns import is_rerun
 from winnow.optuna_runner.script import user_traceback
-from winnow.optuna_runner.script_files import OpenFiles, installed_files
+from winnow.optuna_runner.script_files import FileUses, OpenFiles, installed_files
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
 from winnow.optuna_runner.storages import SnapshotStorage, TrialStorage
 
@@ -63,9 +63,10 @@ class SeparateTrials:
             objective.running_template(study, job, index, codec), number,
             ids.get(number, ids.get(job["first_number"], 0) + number - job["first_number"]))
         study._storage, study._study_id, study._stop_flag = storage, 0, False
-        study._thread_local.in_optimize_loop = True
         before, reads = codec.pack_study(study), storage.attribute_reads
-        result, ended = objective.call(study, trial_id, self._arguments, job, codec, self._reads)
+        call = objective.Call(study, trial_id, self._arguments, job, codec)
+        call.run(self._reads)
+        result, ended = call.finish()
         result.update(reads_attrs=storage.attribute_reads > reads,
                       added=[codec.pack_trial(other) for other in storage.own_trials()[1:]])
         after = codec.pack_study(study)
@@ -95,11 +96,11 @@ class SeparateTrials:
 
     def run(self, open_files: OpenFiles, check: Callable[[dict[str, Any]], object]) -> int:
         """Returns the exit status. `check` may add to the result."""
-        files, tracked, index = self._files, self._script_files, int(os.environ["WINNOW_TRIAL"])
+        files, index = self._files, int(os.environ["WINNOW_TRIAL"])
         files.wait_for_callbacks(index)
         if objective.cancel_if_stopped(index, files):
             return 0
-        tracked.written, tracked.read_back = set(), set()
+        tracked = self._script_files.uses = FileUses()
         appends = Appends(files.append_journal())
         with appends.recording(open_files):
             result, ended = self._call(index)

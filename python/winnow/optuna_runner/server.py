@@ -40,16 +40,24 @@ def listening(files: SweepDirectory) -> Iterator[socket.socket]:
                 os.unlink(path)
 
 
-def _cpu_times() -> tuple[float, float]:
-    own, children = map(resource.getrusage, (resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN))
-    return own.ru_utime + children.ru_utime, own.ru_stime + children.ru_stime
+def _cpu_times(sources: tuple[int, ...]) -> tuple[float, float]:
+    usages = list(map(resource.getrusage, sources))
+    return sum(one.ru_utime for one in usages), sum(one.ru_stime for one in usages)
 
 
-def _log_usage(start: tuple[float, float]) -> None:
+@contextlib.contextmanager
+def logging_usage(*sources: int) -> Iterator[None]:
     """The agent can measure only the trial's own process, which merely waits."""
-    times = [str(round(1000 * (now - then))) for now, then in zip(_cpu_times(), start)]
-    with contextlib.suppress(WinnowError):  # The trial was stopped.
-        agent.log("usage", *times, str(1024 * resource.getrusage(resource.RUSAGE_SELF).ru_maxrss))
+    def log() -> None:
+        times = [str(round(1000 * (now - then))) for now, then in zip(_cpu_times(sources), start)]
+        peak = 1024 * resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        with contextlib.suppress(WinnowError):  # The trial was stopped.
+            agent.log("usage", *times, str(peak))
+
+    start = _cpu_times(sources)
+    log()
+    yield
+    log()
 
 
 def _hide_variable(name: str) -> None:
@@ -79,19 +87,24 @@ class DelegatedTrial:
         with contextlib.suppress(OSError):
             self.connection.send(b"%d" % status, socket.MSG_NOSIGNAL)
 
+    def send_output(self, descriptors: list[int]) -> None:
+        with contextlib.suppress(OSError):
+            socket.send_fds(self.connection, [b"+"], descriptors)
+
+    def own_variables(self) -> dict[str, str]:
+        """Only winnow's, so MLflow and other libraries behave as in the script."""
+        return {name: value for name, value in self.environment.items()
+                if name.startswith("WINNOW_")}
+
     @contextlib.contextmanager
     def entered(self) -> Iterator[None]:
-        """Sets only winnow's variables, so MLflow and other libraries behave as in the script."""
-        own = {name: value for name, value in self.environment.items()
-               if name.startswith("WINNOW_")}
+        own = self.own_variables()
         before = {name: os.environ[name] for name in own if name in os.environ}
         os.environ.update(own)
         agent.ENVIRONMENT.update(own)
-        start = _cpu_times()
         try:
-            _log_usage(start)
-            yield
-            _log_usage(start)
+            with logging_usage(resource.RUSAGE_SELF, resource.RUSAGE_CHILDREN):
+                yield
         finally:
             for name in own.keys() - before:
                 _hide_variable(name)
@@ -123,9 +136,7 @@ class Output:
 
     @contextlib.contextmanager
     def logged(self, trial: DelegatedTrial) -> Iterator[None]:
-        with contextlib.suppress(OSError):
-            socket.send_fds(trial.connection, [b"+"],
-                            [*self._readers, *self._original * self._echoes])
+        trial.send_output([*self._readers, *self._original * self._echoes])
         with contextlib.suppress(AttributeError, ValueError):
             getattr(sys.stdout, "reconfigure")(line_buffering=True)
         agent.flush_output()

@@ -15,6 +15,7 @@ import os
 import pickle
 import time
 import types
+from collections.abc import Container
 from typing import Any, BinaryIO
 
 from winnow._dependencies import MISSING, Dependencies, Location
@@ -138,6 +139,10 @@ class Snapshot:
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
 
+    def changed_values(self, names: Container[str]) -> dict[str, Any]:
+        return {name: one.get() for name, one in self._variables.items()
+                if one.has_changed and name in names}
+
     def _write(self, variable: _Variable, pickler: _Pickler) -> tuple[str, bool]:
         value = variable.get()
         is_in_place = value is variable.initial
@@ -145,7 +150,8 @@ class Snapshot:
         pickler.dump(value)
         return variable.digest, is_in_place
 
-    def _write_changed(self, file: BinaryIO, is_last: bool) -> dict[str, Any]:
+    def _write_changed(self, file: BinaryIO, is_last: bool,
+                       in_use: Container[str]) -> dict[str, Any]:
         """A variable that takes long is visited only now and then, and in the last snapshot."""
         saved: dict[str, Any] = {}
         pickler = _Pickler(file, self._names)
@@ -153,7 +159,9 @@ class Snapshot:
             if is_last or variable.is_due():
                 start = time.monotonic()
                 variable.check()
-                if variable.has_changed:
+                if variable.has_changed and name in in_use:
+                    saved[name] = "is shared with threads that were cut short"
+                elif variable.has_changed:
                     saved[name] = guarded(self._write, variable, pickler, default=UNPICKLABLE)
                 variable.visited_at = time.monotonic()
                 variable.cost_s = variable.visited_at - start
@@ -162,10 +170,14 @@ class Snapshot:
         return saved
 
     def save(self, path: str, progress: dict[str, Any], is_last: bool) -> list[str]:
-        """Returns the changed variables that cannot be pickled."""
+        """Returns the changed variables that cannot be pickled. `progress["in_use"]` names those
+        that running trials may be changing."""
+        progress = dict(progress)
+        in_use = progress.pop("in_use")
         with open(path + ".new", "wb") as file:
             # Before any trial, a check would only put off the one after the first.
-            saved = self._write_changed(file, is_last) if is_last or progress["count"] else {}
+            is_due = is_last or progress["count"]
+            saved = self._write_changed(file, is_last, in_use) if is_due else {}
             index = {**progress, "variables": saved}
             file.write(pickle.dumps(index) + file.tell().to_bytes(OFFSET_BYTES, "big"))
         os.replace(file.name, path)

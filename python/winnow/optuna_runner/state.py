@@ -24,7 +24,7 @@ import os
 import pickle
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import IO, Any
 
 from winnow._data_files import file_time
@@ -34,7 +34,10 @@ from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
 STARTED_BYTES_READ = 1 << 16
-CALLBACK_TIMES = "callback-times"  # Its format is in agent/prepare/code_use.h.
+# The formats of these two files are in agent/prepare/code_use.h.
+CALLBACK_TIMES = "callback-times"
+CHECKED_FILES = "checked-files"
+CHECKED_BYTES_MAX = 1 << 19
 DRIVER_POLL_S = 0.005
 STOP_WAIT_S = 5.0
 # The system attribute with a trial's name in winnow, SWEEP/NUMBER.
@@ -297,6 +300,13 @@ class SweepDirectory:
                 yield
             finally:
                 file.write(b"-%d\n" % (1000 * time.time()))
+
+    def add_checked_files(self, paths: Iterable[str]) -> None:
+        """Leaves it to the driver to warn if concurrent trials share these outputs."""
+        names = b"".join(os.fsencode(os.path.realpath(path)) + b"\n" for path in paths)
+        with io.FileIO(self.path(CHECKED_FILES), "a") as file:
+            if file.tell() + len(names) <= CHECKED_BYTES_MAX:
+                file.write(names)
 
     def _unhandled(self) -> list[str]:
         return [name for name in os.listdir(self.directory) if name.startswith("unhandled-")]

@@ -8,6 +8,7 @@ import os
 import resource
 import signal
 import tempfile
+import threading
 from collections.abc import Iterator
 from typing import Any
 
@@ -25,17 +26,26 @@ class Supervisor:
         self._note, path = tempfile.mkstemp()
         os.unlink(path)
         tempfile.tempdir = None  # The script may still set TMPDIR.
+        self._running: list[tuple[str, dict[str, Any]]] = []
+        self._lock = threading.Lock()
         self._was_signalled = False
         self.crashed: SweepDirectory | None = None  # the sweep, in a restarted driver
+
+    def _write_note(self) -> None:
+        """Its first line counts, because a thread may crash at any moment."""
+        with self._lock:
+            os.pwrite(self._note, json.dumps(self._running).encode() + b"\n", 0)
 
     @contextlib.contextmanager
     def running(self, files: SweepDirectory, entry: dict[str, Any]) -> Iterator[None]:
         """`entry` becomes the trial's result if this process dies."""
-        os.pwrite(self._note, json.dumps([files.directory, entry]).encode(), 0)
+        self._running.append((files.directory, entry))
+        self._write_note()
         try:
             yield
         finally:
-            os.ftruncate(self._note, 0)
+            self._running.remove((files.directory, entry))
+            self._write_note()
 
     def _wait(self, pid: int) -> int:
         while (ended := os.waitpid(pid, os.WNOHANG))[0] == 0:
@@ -48,15 +58,17 @@ class Supervisor:
 
     def _record_crash(self, status: int) -> bool:
         note = os.pread(self._note, os.fstat(self._note).st_size, 0)
-        if not note or self._was_signalled or -status in _FORWARDED:
+        running = json.loads(note.partition(b"\n")[0] or "[]")
+        if not running or self._was_signalled or -status in _FORWARDED:
             return False
         os.ftruncate(self._note, 0)
-        directory, entry = json.loads(note)
         cause = (f"signal {-status} ({signal.strsignal(-status)})" if status < 0
                  else f"exit status {status}")
-        self.crashed = SweepDirectory(directory)
-        self.crashed.add_result({**entry, "cause": cause, "status": status or 1})
-        notify(f"trial {self.crashed.name}/{entry['index']} ended the script with {cause}")
+        self.crashed = SweepDirectory(running[0][0])
+        for _, entry in running:
+            self.crashed.add_result({**entry, "cause": cause, "status": status or 1})
+        indexes = " or ".join(str(entry["index"]) for _, entry in running)
+        notify(f"trial {self.crashed.name}/{indexes} ended the script with {cause}")
         return True
 
     def start(self) -> None:

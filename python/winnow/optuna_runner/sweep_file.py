@@ -96,15 +96,17 @@ class Options:
         self.shares_directory = self.pool not in ("ssh", "kubernetes")
         self.study_only = "--study-only" in given
         self._limits = {given.get("--slots"), self.settings.get("run.parallel")} - {None}
-        self._has_resources = bool(given.keys() & {"--cpus", "--gpus"}) or any(
+        has_resources = bool(given.keys() & {"--cpus", "--gpus"}) or any(
             key.startswith("run.resources") for key in self.settings)
+        # Whether they leave it to the script how many trials run at a time.
+        self.is_default = self.pool is None and not self._limits and not has_resources
         separating = ["--pool"] if self.pool is not None else []
         separating += [f"--set {key}" for key in self.settings
                        if not key.startswith(_DELEGATED_KEYS)]
         self.can_delegate = not separating
         if "run.resources.gpus" in self.settings:
             separating.append("--set run.resources.gpus")
-        self.can_use_driver = not separating
+        self.uses_driver = not separating and self.is_sequential(n_jobs=1)
         # For messages: the options with which trials run in the script's process.
         self.for_driver = "--slots 1"
         if separating:
@@ -130,12 +132,8 @@ class Options:
         return any(key.startswith("keep_files") and value.lower() != "false"
                    for key, value in self.settings.items())
 
-    def is_default(self, n_jobs: int) -> bool:
-        """Whether neither the options nor the script say how many trials run at a time."""
-        return self.pool is None and not self._limits and not self._has_resources and n_jobs == 1
-
     def is_sequential(self, n_jobs: int) -> bool:
-        return self.is_default(n_jobs) or (self.pool is None and "1" in self._limits)
+        return n_jobs == 1 if self.is_default else self.pool is None and "1" in self._limits
 
 
 def record_sampler_arguments(optuna: Any) -> None:

@@ -446,8 +446,8 @@ def lost_variables_are_named_again(lab):
         optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
         print(results[1])
     """)
-    for options in (), ("--slots", "1"):
-        equal(tune(lab, *options, status=1)[2].count("Use --new --slots 1"), 1)
+    for slots in "21":
+        equal(tune(lab, "--slots", slots, status=1)[2].count("Use --new --slots 1"), 1)
     equal(tune(lab, "--new", "--slots", "1")[1], "1\n")
 
 

@@ -56,7 +56,7 @@ static void test_cases(void **state)
             write_watch_trial_started(watch, (struct timespec){ 100 + k, 0 });
             write_files(&dir, str_from(cases[i].writes[k]), 100 + k);
             if (write_watch_trial_finished(watch, &writes)) {
-                write_scan_run(&writes, dir.path, "");
+                write_scan_run(&writes, dir.path, "", "");
                 const char *path =
                     file_versions_collision(&writes.scanned, &watch->scanned);
                 watch->has_reported = path != NULL;

@@ -1,0 +1,212 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs trials in the driver, in the script's own study. An interrupted trial stays running there
+until it resumes."""
+from __future__ import annotations
+
+import contextlib
+import os
+import resource
+import signal
+import socket
+import time
+from collections.abc import Callable, Generator, Iterator
+from typing import TYPE_CHECKING, Any
+
+from winnow._program import WinnowError
+from winnow._reads import ReadObserver
+from winnow._sweep_driver import SweepDriver
+from winnow.optuna_runner import agent, codec, objective, server
+from winnow.optuna_runner.attempts import Appends, kill_subprocesses, reusing_directories
+from winnow.optuna_runner.script import notify
+from winnow.optuna_runner.state import SweepDirectory
+from winnow.optuna_runner.study_writer import StudyWriter
+
+if TYPE_CHECKING:
+    from winnow.optuna_runner.driver import Driver
+
+# Those of trials that have ended, and that were added to the sweep's results.
+Entries = Generator[dict[str, Any], None, None]
+
+
+class DriverTrials:
+    """What the trials of one sweep share. `seen` has the indexes of those that have a result, and
+    `origin` is the monotonic time at which the call of optimize began."""
+
+    def __init__(self, driver: Driver, study: Any, arguments: dict[str, Any], job: dict[str, Any],
+                 files: SweepDirectory, writer: StudyWriter, seen: set[int], origin: float) -> None:
+        self.driver = driver
+        self.study = study
+        self.arguments = arguments
+        self.job = job
+        self.files = files
+        self.writer = writer
+        self.seen = seen
+        self.origin = origin
+        self.codec = codec.Codec(arguments["func"])
+        self.reads = ReadObserver(job.get("named", ()))
+        self.started: set[int] = set()
+        self.busy: set[int] = set()  # Those in threads, until they have ended.
+
+
+def _has_children() -> bool:
+    """In this process group, all of which gets the terminal's signals."""
+    with contextlib.suppress(ChildProcessError):
+        os.waitid(os.P_PGID, os.getpgrp(), os.WEXITED | os.WNOHANG | os.WNOWAIT)
+        return True
+    return False
+
+
+class DriverTrial:
+    """Unless `skip` ends it, its steps are `begin`, `run` and `finish`. All need the trial's
+    environment, and all but `run` belong in the main thread."""
+
+    def __init__(self, shared: DriverTrials, delegate: server.DelegatedTrial) -> None:
+        self._shared = shared
+        self._reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
+        self.delegate = delegate
+        self.index = int(delegate.environment["WINNOW_TRIAL"])
+        self.entry: dict[str, Any] = {"index": self.index, "result": "", "start": time.time(),
+                                      "elapsed": time.monotonic() - shared.origin}
+        self.is_cut_short = False
+
+    def _report_again(self) -> int:
+        """For a result that the driver stored just before it was interrupted, or for its crash."""
+        shared = self._shared
+        entry = next(entry for entry in shared.files.results() if entry["index"] == self.index)
+        result = codec.decode_result(entry["result"], shared.job["secret"])
+        if result is None:
+            return int(entry.get("status", 1))
+        ended = shared.codec.unpack_trial(result["trial"])
+        for name, value in ended.params.items():
+            objective.log_param(name, ended.distributions[name], value)
+        return objective.report(result, ended, entry["result"])
+
+    def _store(self, result: dict[str, Any], ended: Any) -> int:
+        entry = self.entry
+        entry["result"] = codec.encode_result(result, self._shared.job["secret"])
+        entry["elapsed"] += time.time() - entry["start"]
+        self._shared.files.add_result(entry)
+        return objective.report(result, ended, entry["result"])
+
+    def skip(self) -> int | None:
+        """Returns the exit status, or None if the objective must be called."""
+        shared = self._shared
+        if self.index in shared.seen:
+            return self._report_again()
+        if objective.cancel_if_stopped(self.index, shared.files):
+            return 0
+        shared.started.add(self.index)
+        self.entry["params"] = agent.proposed_values()
+        if not shared.writer.has(self.index):
+            return None
+        ended = shared.writer.get(self.index)  # The driver was killed before it could store that.
+        return self._store(objective.describe(shared.study, ended, shared.job, shared.codec), ended)
+
+    def begin(self, is_alone: bool) -> None:
+        shared, study = self._shared, self._shared.study
+        template = objective.running_template(study, shared.job, self.index, shared.codec)
+        trial_id = shared.writer.write(self.index, template)
+        self._appends = Appends(shared.files.append_journal(), study._storage, is_alone)
+        if self._appends.is_rerun:
+            kill_subprocesses(of_earlier_attempts=True)
+        if is_alone:
+            self._appends.remove_earlier(f"trial {shared.files.name}/{self.index}",
+                                         shared.driver.open_files)
+        self._call = objective.Call(study, trial_id, shared.arguments, shared.job, shared.codec)
+
+    def run(self) -> None:
+        shared = self._shared
+        with shared.driver.supervisor.running(shared.files, self.entry):
+            with reusing_directories(shared.files.directory_journal(self.index)):
+                with self._appends.recording(shared.driver.open_files):
+                    self._call.run(shared.reads)
+
+    def note_interrupt(self) -> None:
+        """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too. A
+        child may have been reaped just before this."""
+        self.is_cut_short = _has_children() or (
+            resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped)
+
+    def explain_interrupt(self) -> None:
+        if self.is_cut_short:
+            notify(f"trial {self._shared.files.name}/{self.index} has used subprocesses, which "
+                   "Ctrl-C may have killed, so it stops now and runs again when you resume")
+
+    def finish(self, sweep: SweepDriver, **details: Any) -> int:
+        """Returns the exit status, or raises if the result cannot be trusted."""
+        if self.delegate.is_stopped():
+            raise server.TrialStopped
+        if self.is_cut_short or (sweep.interrupted and self._call.has_raised):
+            raise KeyboardInterrupt
+        result, ended = self._call.finish()
+        result.update(details, warnings={"appended": self._appends.finish()},
+                      reran_subprocesses=self._appends.may_have_unseen_repeats())
+        return self._store(result, ended)
+
+    @contextlib.contextmanager
+    def unless_stopped(self) -> Iterator[None]:
+        """Ignores the errors of a trial that the agent has ended."""
+        try:
+            yield
+        except (server.TrialStopped, WinnowError, OSError):
+            if not self.delegate.is_stopped():
+                raise
+
+
+@contextlib.contextmanager
+def on_interrupt(sweep: SweepDriver, action: Callable[[], None]) -> Iterator[None]:
+    """Calls it after the sweep's own handler of Ctrl-C."""
+    previous: Any = signal.getsignal(signal.SIGINT)
+
+    def handle(number: int, frame: Any) -> None:
+        previous(number, frame)
+        action()
+
+    if sweep.handles_interrupts:
+        signal.signal(signal.SIGINT, handle)
+    try:
+        yield
+    finally:
+        if signal.getsignal(signal.SIGINT) is handle:
+            signal.signal(signal.SIGINT, previous)
+
+
+def _call(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> int:
+    def interrupt() -> None:
+        trial.note_interrupt()
+        if trial.is_cut_short:
+            raise KeyboardInterrupt
+
+    if (status := trial.skip()) is not None:
+        return status
+    with output.interruptible(trial.delegate), on_interrupt(sweep, interrupt):
+        trial.begin(is_alone=True)
+        trial.run()
+    return trial.finish(sweep)
+
+
+def _serve(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> None:
+    delegate = trial.delegate
+    try:
+        with trial.unless_stopped():
+            with delegate.entered(), output.logged(delegate):
+                status = _call(trial, output, sweep)
+            delegate.send_status(status)
+    except KeyboardInterrupt:
+        trial.explain_interrupt()
+        # The trial would count as failed if its connection closed first.
+        sweep.stop_trials()
+        sweep.wait_for(delegate.connection.fileno())
+        raise
+    sweep.wait_for(delegate.connection.fileno())  # until it has relayed all output
+
+
+def in_sequence(shared: DriverTrials, listener: socket.socket, sweep: SweepDriver) -> Entries:
+    with contextlib.closing(server.Output(echoes=True)) as output:
+        while sweep.wait_for(listener.fileno()):
+            if (delegate := server.accept(listener, sweep.id)) is None:
+                continue
+            with delegate.connection:
+                _serve(trial := DriverTrial(shared, delegate), output, sweep)
+            if trial.entry["result"]:
+                yield trial.entry

@@ -1,0 +1,152 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Without options, `n_jobs` runs an Optuna script's trials in threads."""
+import importlib.util
+import os
+import sys
+
+from lab import equal, main, repo, wait_for
+
+sys.path.insert(0, repo("tests", "peers"))
+from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
+
+
+def states(lab):
+    return [row["state"] for row in lab.json("trials", "last")]
+
+
+def variables_are_shared_and_come_back(lab):
+    check_exact(lab, """
+        import pickle, threading
+        lock = threading.Lock()
+        class Objective:
+            def __init__(self): self.best, self.started = None, []
+            def __call__(self, trial):
+                self.started.append(trial.number)
+                wait_until(lambda: len(self.started) >= 3)
+                if trial.number == 4: interrupt("once")
+                note(f"trial-{trial.number}", trial.study is study)
+                with lock:
+                    self.best = min(self.best or (9,), (abs(trial.number - 2), trial.number))
+                time.sleep(0.1)
+                return trial.suggest_float("x", 0, 1)
+        def record(study, trial):
+            handled.append((trial.number, b"winnow." in pickle.dumps(study.sampler)))
+        study, objective, handled = optuna.create_study(), Objective(), []
+        study.optimize(objective, n_trials=12, n_jobs=3, callbacks=[record])
+        print(objective.best, sorted(objective.started), sorted(handled), states(study))
+    """, interruptions=1)
+
+
+def each_trial_has_its_log_and_environment(lab):
+    write(lab, """
+        import subprocess, threading, winnow
+        both = threading.Barrier(2)
+        def objective(trial):
+            both.wait()
+            child = subprocess.check_output("echo $WINNOW_TRIAL", shell=True, text=True)
+            sys.stdout.write(f"{trial.number} {os.environ['WINNOW_TRIAL']} {child}")
+            winnow.report(own=trial.number)
+            inner = threading.Thread(target=trial.suggest_float, args=("x", 0, 1))
+            inner.start()
+            inner.join()
+            both.wait()
+            trial.study.stop()
+            return trial.params["x"]
+        optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
+        assert "WINNOW_TRIAL" not in os.environ
+    """)
+    equal(sorted(tune(lab)[1].splitlines()), ["0 0 0", "1 1 1"])
+    equal([lab.winnow("logs", f"last/{one}").out for one in "01"], ["0 0 0\n", "1 1 1\n"])
+    equal([(row["metrics"]["own"], row["value"] == row["params"]["x"])
+           for row in lab.json("trials", "last", "--all-metrics")], [(0, True), (1, True)])
+
+
+def a_kill_stops_a_resume_only_if_variables_changed(lab):
+    script = """
+        seen = []
+        def objective(trial):
+            %s
+            os.mkdir(f"trial-{trial.number}")
+            if trial.number == 0: wait_until(lambda: os.path.exists("trial-3"))
+            if trial.number == 2: interrupt("kill", 9)
+            time.sleep(0.3)
+            return trial.number
+        study, handled = optuna.create_study(), []
+        study.optimize(objective, n_trials=4, n_jobs=2,
+                       callbacks=[lambda _, trial: handled.append(trial.value)])
+        print(sorted(handled), states(study))
+    """
+    check_exact(lab, script % "pass", interruptions=1)
+    for name in "kill", *(f"work/trial-{number}" for number in range(4)):
+        os.rmdir(lab.path(name))
+    write(lab, script % "seen.append(trial.number)")
+    tune(lab, status=-9)
+    check_stop(lab, "'seen'")
+    tune(lab, "--study-only")
+    equal(states(lab), ["finished"] * 4)
+
+
+def interrupted_subprocesses_run_again(lab):
+    write(lab, """
+        import subprocess
+        def objective(trial):
+            if not os.path.exists("../once"):
+                child = subprocess.Popen(["sleep", "600"])
+                note("children", child.pid)
+                wait_until(lambda: len(open("children").readlines()) == 2)
+                if trial.number == 1: interrupt("once")
+                return child.wait()
+            return 7
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=3, n_jobs=2)
+        print([trial.value for trial in study.trials])
+    """)
+    tune(lab, status=130)
+    wait_for("the end of the subprocesses", lambda: not any(
+        os.path.exists(f"/proc/{pid}/cwd") for pid in lab.lines("work/children")))
+    equal(tune(lab)[1], "[7.0, 7.0, 7.0]\n")
+    equal(states(lab), ["finished"] * 3)
+
+
+def a_crash_fails_the_running_trials(lab):
+    write(lab, """
+        def objective(trial):
+            note(f"ran-{trial.number}", 1)
+            wait_until(lambda: trial.number > 0 and os.path.exists("ran-0"))
+            return os.abort() if trial.number == 2 else 0
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=4, n_jobs=2, catch=Exception)
+        print(*states(study))
+    """)
+    equal(tune(lab)[1], "FAIL COMPLETE FAIL COMPLETE\n")
+    equal(states(lab), ["failed", "finished"] * 2)
+
+
+def races_are_named(lab):
+    write(lab, """
+        settings, best = {}, None
+        def objective(trial):
+            global best
+            wait_until(lambda: not trial.number or os.path.exists(f"set-{trial.number - 1}"))
+            settings["rate"] = x = trial.suggest_float("x", 0, 1)
+            note(f"set-{trial.number}", 1)
+            wait_until(lambda: trial.number == 5 or os.path.exists(f"set-{trial.number + 1}"))
+            best = {"x": x}
+            for name in "checkpoint.pt", "best.pt":
+                with open(name, "w") as file: print(x, file=file)
+            open("checkpoint.pt").read()
+            return x
+        optuna.create_study(sampler=optuna.samplers.RandomSampler()).optimize(
+            objective, n_trials=6, n_jobs=2)
+    """)
+    errors = tune(lab)[2]
+    equal([errors.count(name) for name in ("'settings'", "checkpoint.pt", "'best'", "best.pt")],
+          [1, 1, 0, 0], errors)
+
+
+if importlib.util.find_spec("optuna") is None:
+    print("skipped: python3-optuna is not installed")
+else:
+    main(variables_are_shared_and_come_back, each_trial_has_its_log_and_environment,
+         a_kill_stops_a_resume_only_if_variables_changed, interrupted_subprocesses_run_again,
+         a_crash_fails_the_running_trials, races_are_named)
