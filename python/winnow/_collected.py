@@ -144,6 +144,14 @@ def _until(code: Instructions, wanted: set[str], others: set[str]) -> Instructio
     return None
 
 
+def _resets_first(name: str, function: types.CodeType) -> bool:
+    """Whether it always assigns or clears the variable before any other use."""
+    code = list(dis.get_instructions(function))
+    start = _until(code, {name.rpartition(".")[2]}, set())
+    return start is not None and (
+        start[-1].opname.startswith("STORE") or code[len(start)].argval == "clear")
+
+
 class CollectedResults:
     """For one call of optimize."""
 
@@ -235,9 +243,15 @@ class CollectedResults:
             any(_uses(name, instructions(one.__code__)[0]))
             for one in self._used.functions.values())]
 
+    def counts_trials(self, name: str, count: int) -> bool:
+        value = _variables(self._used).get(name)
+        return type(value) is int and repr(value - count) == self.initial[name]
+
     def is_carried_over(self, name: str) -> bool:
         """Whether trials read what earlier ones have left, and do not just assign it first."""
-        uses = [found for code in _called_code(self._used)
-                if (found := list(_uses(name, instructions(code)[0])))]
-        return any(map(any, uses)) and (
-            self.initial[name].startswith("empty") or all(found[0] for found in uses))
+        codes = [code for code in _called_code(self._used)
+                 if list(_uses(name, instructions(code)[0]))]
+        uses = [list(_uses(name, instructions(code)[0])) for code in codes]
+        if self.initial[name].startswith("empty"):
+            return any(map(any, uses)) and not _resets_first(name, codes[0])
+        return bool(uses) and all(found[0] for found in uses)

@@ -22,7 +22,7 @@ from typing import Any
 from winnow._caches import cached_data
 from winnow._dependencies import Dependencies, imported_names, instructions, is_setting
 from winnow._digest import Digester, TimelessDigester, attributes, text_hash
-from winnow._inspection import guarded, user_frames
+from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._run_times import TIMES_MAX, NewTime
 from winnow._unused_members import UnusedMembers
@@ -116,13 +116,6 @@ def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
                    for name, one in used.values.items()
                    if type(one) is dict and len(one) <= PARTS_MAX)
     return holders
-
-
-def _script_strings() -> str:
-    """A hash that changes if an edit of the callers adds a key, but not with `trials`."""
-    constants = [one.argval for frame in user_frames(is_users)
-                 for one in instructions(frame.f_code)[0] if one.opcode in dis.hasconst]
-    return text_hash(repr([one for one in constants if type(one) in (str, tuple)]))[:HASH_CHARS]
 
 
 def _member_name(name: str, holder: Any, key: str) -> str:
@@ -251,14 +244,13 @@ class Fingerprint:
             elif name in self.values:
                 values[name] = self.values[name]
         code = dict(self.code)
-        members, script = self._members(state), _script_strings()
+        members = self._members(state)
         while True:
             timeless = {name: one for name, one in self._timeless.items() if name in values}
             read = {name: one for name, one in self.unused.digests.items() if name in values}
             text = json.dumps({"name": self.name[:100], "python": sys.implementation.cache_tag,
                                "root": self.root, "code": code, "values": values,
-                               "timeless": timeless, "read": read, "members": members,
-                               "script": script})
+                               "timeless": timeless, "read": read, "members": members})
             if len(text) <= TAG_CHARS_MAX:
                 return text
             (members or max(values, code, key=len)).popitem()
@@ -282,22 +274,28 @@ class Fingerprint:
             return code in import_hashes(self.unused.needed_imports, ranges=True)
         return code not in self.unused.names
 
+    def _changed_members(self, stored: dict[str, Any], is_reloaded: bool) -> list[str]:
+        """Those that were added or removed. A dict is reloaded if the entries that trials change
+        start with other values than before."""
+        names, known = [], {*self.values, *stored["values"]} - _added
+        for name, (holder, keys) in self._holders.items():
+            earlier, added, initial = stored.get("members", {}).get(name, (keys, (), {}))
+            if is_reloaded == any(self.values.get(one) != old for one, old in initial.items()):
+                names += [member for key in sorted({*keys} ^ {*earlier})
+                          if (member := _member_name(name, holder, key)) in known
+                          and member not in added and self.unused.is_input(holder, key)]
+        return names
+
+    def ambiguous_entries(self, tag: str) -> list[str]:
+        """They may be edits, or results that the script has saved and loaded again."""
+        return self._changed_members(json.loads(tag), is_reloaded=True)
+
     def _changed_values(self, stored: dict[str, Any]) -> list[str]:
-        """With the members that were added or removed."""
         names = [name for name, digest in self.values.items()
                  if stored["values"].get(name, digest) != digest]
         if "members" not in stored:  # Its release stored collections that trials had filled.
             return [name for name in names if name not in self._empty]
-        known = {*self.values, *stored["values"]} - _added
-        for name, (holder, keys) in self._holders.items():
-            earlier, added, initial = stored["members"].get(name, (keys, (), {}))
-            if any(self.values.get(one) != digest for one, digest in initial.items()) and (
-                    stored["script"] == _script_strings()):
-                continue  # The script has loaded its earlier results, with what it had added.
-            names += [member for key in sorted({*keys} ^ {*earlier})
-                      if (member := _member_name(name, holder, key)) in known
-                      and member not in added and self.unused.is_input(holder, key)]
-        return names
+        return names + self._changed_members(stored, is_reloaded=False)
 
     def compare(self, tag: str, state: Set[str] = frozenset()) -> tuple[str | None, list[str]]:
         """Returns the name of the stored function if it is another one, and what has changed."""

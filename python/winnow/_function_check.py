@@ -13,6 +13,7 @@ import json
 import weakref
 from collections.abc import Callable, Mapping
 
+from winnow._collected import listed
 from winnow._data_files import DataFiles, changed_data, file_time, new_times
 from winnow._definition import ANOTHER_STUDY
 from winnow._fingerprint import TAG_CHARS_MAX, Fingerprint
@@ -91,6 +92,7 @@ class FunctionCheck:
         functions = self._stored(FUNCTION_TAG, VERSIONS_MAX)
         renewed = self.fingerprint.new_times(functions)
         self._compare_data(renewed)
+        self._ambiguous = self.fingerprint.ambiguous_entries(functions[0]) if functions else []
         self._versions = self._compare_versions()
         # The fingerprints that the next result gets, by tag.
         self._unstored: dict[str, Fingerprint] = {}
@@ -142,6 +144,9 @@ class FunctionCheck:
 
     def before(self) -> str | None:
         source = self._other_version()
+        if source is None and self._ambiguous:
+            source = (f"'{self.fingerprint.name}' from before {listed(self._ambiguous)} was added "
+                      "or removed")
         self._warned = source is not None
         if source is None:
             return None

@@ -136,7 +136,8 @@ class Restart:
         """After the trials. Each process has its own best score, but they share the files."""
         changed = self._variables.changed_scores(self._last_params) if self._is_first_call else {}
         names = [name for name in changed
-                 if changed[name] and self._variables.is_carried_over(name)]
+                 if changed[name] and self._variables.is_carried_over(name)
+                 and not self._variables.counts_trials(name, len(self._own_trials))]
         if names and self._was_shared and self._files.sizes_since(self._since):
             warn("other processes have run trials of this study, each with its own "
                  f"{listed(names)}. If that decides which model is saved, a worse one may have "

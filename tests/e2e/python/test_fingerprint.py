@@ -253,9 +253,10 @@ class FingerprintTest(unittest.TestCase):
     def test_backup_outlasts_other_processes(self):
         source = textwrap.dedent("""
             import pathlib, subprocess, sys, time, winnow
-            best = 9
+            best, calls = 9, 0
             def f(t):
-                global best
+                global best, calls
+                calls += 1
                 if sys.argv[2:]:
                     subprocess.run([sys.executable, "tune.py", sys.argv[2]], check=True)
                 if t.number < best:
@@ -272,7 +273,7 @@ class FingerprintTest(unittest.TestCase):
                 said = subprocess.run([sys.executable, "tune.py", *words], cwd=out, check=True,
                                       env={**os.environ, "PYTHONPATH": MODULE}, capture_output=True)
             self.assertIn(b"replaced 'model'", said.stderr)
-            self.assertEqual(b"each with its own 'best'" in said.stderr, other_trials == "1")
+            self.assertEqual(b"each with its own 'best'." in said.stderr, other_trials == "1")
             self.assertEqual([one.read_text() for one in out.glob("lab/**/model")], ["0"])
 
     def test_interrupted_trial_replaces_the_best_model(self):
@@ -313,14 +314,15 @@ class FingerprintTest(unittest.TestCase):
             self.assertEqual(search(1) + search(2), "")
 
     def test_reloaded_results(self):
-        source = ("p = dict(%s **saved)\ndef f(t):\n print('called'); p.update(x=t['x'])\n"
+        source = ("p = dict(k=1, %s **saved)\ndef f(t):\n print('called'); p.update(x=t['x'])\n"
                   " return len(p)\nsearch(f)\nsaved.update(x=p['x'], test=1)")
         scope = {"saved": {}, "search": functools.partial(winnow.minimize, space=UNIT, trials=1,
                                                           home=self.directory / "lab")}
-        for defaults, calls in ("k=1,", 1), ("k=1,", 0), ("k=1, w=2,", 1):
-            with contextlib.redirect_stdout(io.StringIO()) as said:
-                exec(source % defaults, {**cell(""), **scope})
-            self.assertEqual(said.getvalue().count("called"), calls)
+        exec(source % "", {**cell(""), **scope})
+        with contextlib.redirect_stdout(io.StringIO()) as said:
+            with self.assertWarnsRegex(Warning, r"before 'p\[test]', 'p\[w]' was added"):
+                exec(source % "w=2,", {**cell(""), **scope})
+        self.assertEqual(said.getvalue(), "")
 
     def test_cache_that_an_earlier_search_has_filled(self):
         source = ("class C: pass\nc, cache = C(), {}\nc.n = 1\ndef f(t):\n print('called')\n"
@@ -344,6 +346,9 @@ class FingerprintTest(unittest.TestCase):
                 ("m = [None] * 4", "m[t.number] = loss", "str(m)", "m"),
                 ("m = None\nclass T: number = 0", "m = object()", "f(T); str(m)", None),
                 ("m = []", "m.append(loss)", "", None),
+                ("m = []", "m.clear(); m.append(loss); min(m)", "", None),
+                ("m = []", "m = []; m.append(loss); min(m)", "", None),
+                ("m = []", "loss > 9 and m.clear(); m.append(loss); min(m)", "", "m"),
                 ("m = None", "if m is None: m = [1]", "", None),
                 ("m = {'x': 0}", "m.update(t); str(m['x'])", "", None),
                 ("b = 0", "b = 2 * loss; str(b)", "", None)):
