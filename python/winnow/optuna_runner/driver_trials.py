@@ -132,11 +132,12 @@ class DriverTrial:
             notify(f"trial {self._shared.files.name}/{self.index} has used subprocesses, which "
                    "Ctrl-C may have killed, so it stops now and runs again when you resume")
 
-    def finish(self, sweep: SweepDriver, **details: Any) -> int:
-        """Returns the exit status, or raises if the result cannot be trusted."""
+    def finish(self, got_signal: bool = False, **details: Any) -> int:
+        """Returns the exit status, or raises if the result cannot be trusted. `got_signal`: Ctrl-C
+        has reached the objective's thread, and may be the cause of an exception."""
         if self.delegate.is_stopped():
             raise server.TrialStopped
-        if self.is_cut_short or (sweep.interrupted and self._call.has_raised):
+        if self.is_cut_short or (got_signal and self._call.has_raised):
             raise KeyboardInterrupt
         result, ended = self._call.finish()
         result.update(details, warnings={"appended": self._appends.finish()},
@@ -182,7 +183,7 @@ def _call(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> int:
     with output.interruptible(trial.delegate), on_interrupt(sweep, interrupt):
         trial.begin(is_alone=True)
         trial.run()
-    return trial.finish(sweep)
+    return trial.finish(got_signal=sweep.interrupted)
 
 
 def _serve(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> None:

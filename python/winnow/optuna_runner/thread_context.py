@@ -16,7 +16,7 @@ from winnow.optuna_runner import agent, server
 from winnow.optuna_runner.script_files import THREAD_USES, FileUses, installed_files
 
 _variables: contextvars.ContextVar[dict[bytes, bytes]] = contextvars.ContextVar("variables")
-_logs: contextvars.ContextVar[list[io.FileIO]] = contextvars.ContextVar("logs")
+_logs: contextvars.ContextVar[list[io.TextIOWrapper]] = contextvars.ContextVar("logs")
 
 
 class _Environment(MutableMapping[bytes, bytes]):
@@ -50,7 +50,7 @@ class _Environment(MutableMapping[bytes, bytes]):
 def _write(original: Callable[[str], int], stream: int, text: str) -> int:
     count = original(text)
     with contextlib.suppress(LookupError, OSError, ValueError):  # No trial, or it has ended.
-        _logs.get()[stream].write(text.encode(errors="replace"))
+        _logs.get()[stream].write(text)
     return count
 
 
@@ -77,7 +77,9 @@ class ThreadContext:
         self.uses = FileUses()
         self._variables = trial.own_variables()
         readers, writers = zip(os.pipe(), os.pipe())
-        self._logs = [io.FileIO(writer, "w") for writer in writers]
+        # A system call between a text and its newline would let other threads print there.
+        self._logs = [io.TextIOWrapper(io.BufferedWriter(io.FileIO(writer, "w")), "utf-8",
+                                       "replace", line_buffering=True) for writer in writers]
         trial.send_output(list(readers))
         for reader in readers:
             os.close(reader)
@@ -96,4 +98,5 @@ class ThreadContext:
 
     def close(self) -> None:
         for log in self._logs:
-            log.close()
+            with contextlib.suppress(OSError):  # The trial was stopped.
+                log.close()

@@ -111,7 +111,9 @@ class _Threads:
             trial.future.result()
             self._shared.files.add_checked_files(trial.context.uses.written)
             read_back = sorted(trial.context.uses.read_back)[:FILES_MAX]
-            trial.delegate.send_status(trial.finish(self._sweep, read_back=read_back))
+            status = trial.finish(read_back=read_back)
+            trial.context.close()  # The log may lack an unfinished line.
+            trial.delegate.send_status(status)
         self._running.remove(trial)
         trial.close()
         agent.flush_output()

@@ -28,11 +28,12 @@ def variables_are_shared_and_come_back(lab):
                 with lock:
                     self.best = min(self.best or (9,), (abs(trial.number - 2), trial.number))
                 time.sleep(0.1)
+                if trial.number == 4: raise ValueError
                 return trial.suggest_float("x", 0, 1)
         def record(study, trial):
             handled.append((trial.number, b"winnow." in pickle.dumps(study.sampler)))
         study, objective, handled = optuna.create_study(), Objective(), []
-        study.optimize(objective, n_trials=12, n_jobs=3, callbacks=[record])
+        study.optimize(objective, n_trials=12, n_jobs=3, callbacks=[record], catch=ValueError)
         print(objective.best, sorted(objective.started), sorted(handled), states(study))
     """, interruptions=1)
 
