@@ -26,6 +26,7 @@ SHOWN_MAX = 5
 
 # Scripts need these only to add to a variable, or to set it again.
 _WRITING_METHODS = "append", "extend", "add", "update", "clear"
+_BEST_WORDS = {"best_value", "best_trial"}
 _SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR", "FAST", "CHECK", "BORROW"
 
 
@@ -97,8 +98,9 @@ def _scopes() -> list[Mapping[str, Any]]:
 def _called_code(used: Dependencies) -> list[types.CodeType]:
     """Without the methods that only a library might call, since the script may call them too."""
     codes = [one.__code__ for one in used.functions.values()]
-    called = codes[:1] + [one.__code__ for name, one in used.functions.items()
-                          if "." not in name or one.__name__ == "__call__"]
+    called = [code for code in codes[:1] if code.co_name != "__init__"]
+    called += [one.__code__ for name, one in used.functions.items()
+               if "." not in name or one.__name__ == "__call__"]
     for code in called:  # It grows by the methods that these name.
         words = {word for one in (code, *nested_code(code)) for word in one.co_names}
         called += [one for one in codes if one.co_name in words and one not in called]
@@ -144,10 +146,15 @@ def _until(code: Instructions, wanted: set[str], others: set[str]) -> Instructio
     return None
 
 
+def _identifier(name: str) -> str:
+    """As the code has it."""
+    return name.partition(" ")[0].rpartition(".")[2]
+
+
 def _resets_first(name: str, function: types.CodeType) -> bool:
     """Whether it always assigns or clears the variable before any other use."""
     code = list(dis.get_instructions(function))
-    start = _until(code, {name.rpartition(".")[2]}, set())
+    start = _until(code, {_identifier(name)}, set())
     return start is not None and (
         start[-1].opname.startswith("STORE") or code[len(start)].argval == "clear")
 
@@ -255,3 +262,17 @@ class CollectedResults:
         if self.initial[name].startswith("empty"):
             return any(map(any, uses)) and not _resets_first(name, codes[0])
         return bool(uses) and all(found[0] for found in uses)
+
+    def left_for(self, callback: Dependencies) -> list[str]:
+        """The variables in which any trial leaves its own result, and which the callback reads. An
+        objective that knows the best score may assign only the best model."""
+        own = _called_code(self._used)
+        stored = {one.argval for code in own for one in instructions(code)[0]
+                  if one.opname in ("STORE_GLOBAL", "STORE_DEREF", "STORE_ATTR")}
+        assigned = [name for name in self._used.locations if _identifier(name) in stored]
+        if any(map(self.is_carried_over, assigned)) or any(
+                _BEST_WORDS.intersection(code.co_names) for code in own):
+            assigned = [name for name in assigned if _resets_first(name, own[0])]
+        return [name for name in assigned if any(
+            next(_uses(name, instructions(code)[0]), False)
+            for code in _called_code(callback) if code not in own)]

@@ -15,7 +15,8 @@ at `optimize`. Optuna is imported only when the script imports it.
 | driver, optimize, sweep_file, study_writer | The driver |
 | resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
 | local, server, workers | Delegated trials |
-| driver_trials, threads, thread_context, races, supervisor | Trials in the driver |
+| driver_trials, supervisor | Trials in the driver |
+| threads, thread_context, callback_inputs, races | Those of `n_jobs` |
 | objective, storages, agent | Any trial |
 | separate, history, replay | Trials outside the driver |
 """

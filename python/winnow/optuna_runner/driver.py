@@ -30,7 +30,7 @@ from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refuse
                                          find_module, notify, optimize_arguments, quoted,
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import OpenFiles
-from winnow.optuna_runner.snapshot import UNPICKLABLE
+from winnow.optuna_runner.snapshot import OBSTACLES
 from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
 from winnow.optuna_runner.study_names import StudyNames
 from winnow.optuna_runner.supervisor import Supervisor
@@ -135,10 +135,12 @@ class Driver:
 
     def _known_obstacle(self) -> CannotResume | None:
         """Then the script need not start, and so cannot change a file."""
-        names = [name for call in self.run.record["calls"] if not call["done"]
-                 for name in call.get("unpicklable", [])]
-        reason = f"the trials changed {quoted(names)}, which {UNPICKLABLE}"
-        return CannotResume(reason) if names and self.is_exact else None
+        for key, reason in OBSTACLES.items():
+            names = [name for call in self.run.record["calls"] if not call["done"]
+                     for name in call.get(key, [])]
+            if names and self.is_exact:
+                return CannotResume(f"the trials changed {quoted(names)}, which {reason}")
+        return None
 
     def open_run(self) -> None:
         changed = changed_files(self.run.record.get("files", {}))

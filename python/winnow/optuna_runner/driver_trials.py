@@ -114,12 +114,12 @@ class DriverTrial:
                                          shared.driver.open_files)
         self._call = objective.Call(study, trial_id, shared.arguments, shared.job, shared.codec)
 
-    def run(self) -> None:
+    def run(self, on_return: Callable[[], None] = lambda: None) -> None:
         shared = self._shared
         with shared.driver.supervisor.running(shared.files, self.entry):
             with reusing_directories(shared.files.directory_journal(self.index)):
                 with self._appends.recording(shared.driver.open_files):
-                    self._call.run(shared.reads)
+                    self._call.run(shared.reads, on_return)
 
     def note_interrupt(self) -> None:
         """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too. A

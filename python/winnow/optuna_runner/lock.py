@@ -5,13 +5,16 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import io
 import os
 import threading
 import time
-from typing import IO
+from collections.abc import Iterator
+from typing import IO, Any
 
 REFRESH_S = 3
 STALE_S = 10
+POLL_S = 0.02
 
 
 def _refresh(file: IO[str]) -> None:
@@ -23,7 +26,7 @@ def _refresh(file: IO[str]) -> None:
             os.utime(file.fileno())
 
 
-def _try_lock(file: IO[str]) -> bool:
+def _try_lock(file: IO[Any]) -> bool:
     try:
         # Unlike flock, this lock is not inherited by processes that the script forks.
         fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -32,6 +35,16 @@ def _try_lock(file: IO[str]) -> bool:
     except OSError:
         pass  # Some cluster file systems have no locks; the home has its own.
     return True
+
+
+@contextlib.contextmanager
+def holding(path: str, wait_s: float = 0) -> Iterator[bool]:
+    """Yields whether it has got the lock, which is not refreshed."""
+    end = time.monotonic() + wait_s
+    with io.FileIO(path, "a") as file:
+        while not (is_held := _try_lock(file)) and time.monotonic() < end:
+            time.sleep(POLL_S)
+        yield is_held
 
 
 def _remove_expired(path: str) -> bool:

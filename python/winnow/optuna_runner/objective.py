@@ -13,7 +13,7 @@ import sys
 import threading
 import traceback
 import warnings
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import optuna
@@ -291,13 +291,14 @@ class Call:
             self._state = TrialState.FAIL
             self._outcome = _failure(error, self._arguments["catch"], self._codec)
 
-    def run(self, reads: ReadObserver) -> None:
+    def run(self, reads: ReadObserver, on_return: Callable[[], None] = lambda: None) -> None:
         self._study._thread_local.cached_all_trials = None
         self._study._thread_local.in_optimize_loop = True
         with reads.opened_files() as self._opened:
             _running[id(self._trial)] = self._connected
             try:
                 self._evaluate()
+                on_return()
             finally:
                 del _running[id(self._trial)]
 

@@ -26,6 +26,7 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
 from winnow.optuna_runner.attempts import Appends
+from winnow.optuna_runner.callback_inputs import CallbackInputs
 from winnow.optuna_runner.driver_trials import DriverTrials, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
@@ -73,6 +74,9 @@ class OptimizeCall:
         self._call = CallRecord(driver, study, arguments)
         self._signature, self._record = self._call.signature, self._call.stored
         self._is_sequential = self._options.is_sequential(arguments["n_jobs"])
+        has_threads = self._options.uses_driver and not self._is_sequential
+        self._callback_inputs = CallbackInputs(arguments["func"],
+                                               self._callbacks if has_threads else ())
         self._is_in_memory = isinstance(study._storage, optuna.storages.InMemoryStorage)
         self._deferred: list[Any] = []
         self.error: BaseException | None = None
@@ -422,8 +426,9 @@ class OptimizeCall:
                 forked = ForkedTrials(self._driver, self._study, self._arguments, sweep.job, files)
                 stack.enter_context(forked.serving(listener, process))
             elif self._place is Place.DRIVER:
-                run = in_sequence if self._is_sequential else in_threads
-                for entry in stack.enter_context(contextlib.closing(run(local, listener, process))):
+                entries = (in_sequence(local, listener, process) if self._is_sequential
+                           else in_threads(local, listener, process, self._callback_inputs))
+                for entry in stack.enter_context(contextlib.closing(entries)):
                     self._accept(entry, sweep)
                     self._stop_if_over(process, files)
             self._follow(process, sweep)
@@ -448,10 +453,11 @@ class OptimizeCall:
     @contextlib.contextmanager
     def _start(self, files: SweepDirectory) -> Iterator[SweepDriver]:
         options = self._options
-        for name in self._run.other_unfinished_sweeps():
+        for name in self._run.abandoned_sweeps():
             with contextlib.suppress(WinnowError):  # Their scripts are not here to stop them.
                 query_home(options.home, "pause", name)
         with contextlib.ExitStack() as stack:
+            stack.enter_context(self._run.running_sweep())
             current = os.getcwd()
             os.chdir(options.directory)  # Options may have relative paths.
             try:
@@ -589,8 +595,10 @@ class OptimizeCall:
             self._warnings.warn("constraint", ["set_constraint"], reference)
         if self._callbacks and self.error is None:
             with self._warnings.watching_callbacks(self._place is Place.DRIVER, reference):
-                with files.timing_callbacks():
+                with files.timing_callbacks(), self._callback_inputs.as_left_by(entry["index"]):
                     self._call_back(trial)
+            if trial.state == TrialState.COMPLETE:
+                self._warnings.warn("left", self._callback_inputs.names(), reference)
         if self._is_in_memory or self._place is not Place.DRIVER:
             self._share_attrs(files)
         if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential:

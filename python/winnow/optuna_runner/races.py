@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Notices variables through which threads use each other's parameters, such as one estimator on
-which each calls `set_params`. A best model, in contrast, has those of a trial that has ended."""
+"""Notices variables through which threads use each other's parameters."""
 from __future__ import annotations
 
 import collections
@@ -37,6 +36,9 @@ def _params_in(settings: dict[Any, Any], trial: Any) -> dict[str, Any]:
 
 
 class RaceCheck:
+    """Finds those with another running trial's parameters, such as one estimator on which each
+    calls `set_params`. A best model, in contrast, has those of a trial that has ended."""
+
     def __init__(self, study: Any) -> None:
         self._study = study
         self._checks = 0

@@ -283,8 +283,8 @@ class CallRecord:
         self._driver.open_files.flush()
         self._driver.resumed_files.note_writes()
         lost = self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
-        if lost != self.stored.get("unpicklable", []):
-            self.stored["unpicklable"] = lost
+        if any(names != self.stored.get(key, []) for key, names in lost.items()):
+            self.stored.update(lost)
             self._run.save()
 
     def note_interrupt(self, progress: dict[str, Any]) -> None:

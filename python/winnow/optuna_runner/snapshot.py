@@ -30,6 +30,9 @@ SAVE_S_MAX = 0.05
 OUTLINE_ITEMS_MAX = 200
 OFFSET_BYTES = 8
 UNPICKLABLE = "cannot be pickled"
+IN_USE = "threads were still using when they were cut short"
+# Why a variable cannot be saved, by the key under which a call's record lists such variables.
+OBSTACLES = {"unpicklable": UNPICKLABLE, "in_use": IN_USE}
 
 _CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
 
@@ -160,7 +163,7 @@ class Snapshot:
                 start = time.monotonic()
                 variable.check()
                 if variable.has_changed and name in in_use:
-                    saved[name] = "is shared with threads that were cut short"
+                    saved[name] = IN_USE
                 elif variable.has_changed:
                     saved[name] = guarded(self._write, variable, pickler, default=UNPICKLABLE)
                 variable.visited_at = time.monotonic()
@@ -169,8 +172,8 @@ class Snapshot:
                 saved[name] = "is too large to be saved after every trial"
         return saved
 
-    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> list[str]:
-        """Returns the changed variables that cannot be pickled. `progress["in_use"]` names those
+    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> dict[str, list[str]]:
+        """Returns the changed variables for each of OBSTACLES. `progress["in_use"]` names those
         that running trials may be changing."""
         progress = dict(progress)
         in_use = progress.pop("in_use")
@@ -181,8 +184,9 @@ class Snapshot:
             index = {**progress, "variables": saved}
             file.write(pickle.dumps(index) + file.tell().to_bytes(OFFSET_BYTES, "big"))
         os.replace(file.name, path)
-        return [type(self._variables[name].initial).__name__ if name == "self" else name
-                for name, entry in saved.items() if entry is UNPICKLABLE]
+        return {key: [type(self._variables[name].initial).__name__ if name == "self" else name
+                      for name, entry in saved.items() if entry is reason]
+                for key, reason in OBSTACLES.items()}
 
     def _restore(self, unpickler: _Unpickler, name: str, digest: str, is_in_place: bool) -> None:
         variable = self._variables.get(name)

@@ -38,6 +38,7 @@ STARTED_BYTES_READ = 1 << 16
 CALLBACK_TIMES = "callback-times"
 CHECKED_FILES = "checked-files"
 CHECKED_BYTES_MAX = 1 << 19
+SWEEP_LOCK = "sweep.lock"
 DRIVER_POLL_S = 0.005
 STOP_WAIT_S = 5.0
 # The system attribute with a trial's name in winnow, SWEEP/NUMBER.
@@ -152,11 +153,17 @@ class Run:
     def unfinished_sweeps(self) -> list[str]:
         return _unfinished_sweeps(self.record)
 
-    def other_unfinished_sweeps(self) -> Iterator[str]:
+    def running_sweep(self) -> contextlib.AbstractContextManager[bool]:
+        """Tells other scripts that it is not abandoned."""
+        return lock.holding(os.path.join(self._parent, SWEEP_LOCK), lock.STALE_S)
+
+    def abandoned_sweeps(self) -> Iterator[str]:
+        """Those of other scripts, which cannot resume them while they are being yielded."""
         for path in glob.glob(os.path.join(glob.escape(self._home), "optuna", "*", "run.json")):
             with contextlib.suppress(FileNotFoundError), open(path, encoding="utf-8") as file:
-                if path != self._path:
-                    yield from _unfinished_sweeps(json.load(file))
+                with lock.holding(os.path.join(os.path.dirname(path), SWEEP_LOCK)) as is_idle:
+                    if is_idle and path != self._path:
+                        yield from _unfinished_sweeps(json.load(file))
 
     def save(self) -> None:
         if self._lock is None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import concurrent.futures
 import contextlib
 import ctypes
+import multiprocessing
 import os
 import resource
 import socket
@@ -19,6 +20,7 @@ from multiprocessing.connection import wait
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, server
 from winnow.optuna_runner.attempts import kill_subprocesses
+from winnow.optuna_runner.callback_inputs import CallbackInputs
 from winnow.optuna_runner.driver_trials import DriverTrial, DriverTrials, Entries, on_interrupt
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.separate import FILES_MAX
@@ -55,18 +57,20 @@ class _ThreadTrial(DriverTrial):
             with self._lock:
                 self._thread = None
 
-    def run(self) -> None:
+    def run_in_thread(self, inputs: CallbackInputs) -> None:
         with self.context.entered(), server.logging_usage(resource.RUSAGE_THREAD):
             with self._stoppable():
-                super().run()
+                self.run(lambda: inputs.note_return(self.index))
 
-    def stop(self) -> None:
+    def abort(self) -> None:
         """Raises TrialStopped in the thread, once that is back in Python code."""
         with self._lock:
-            if self._thread is not None and not self.was_stopped:
+            if self._thread is not None:
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(self._thread),
                                                            ctypes.py_object(server.TrialStopped))
-            self.was_stopped = True
+            self._thread, self.was_stopped = None, True
+        with self.context.entered():
+            kill_subprocesses(of_earlier_attempts=False)
 
     def close(self) -> None:
         self.context.close()
@@ -75,7 +79,9 @@ class _ThreadTrial(DriverTrial):
 
 
 class _Threads:
-    def __init__(self, shared: DriverTrials, listener: socket.socket, sweep: SweepDriver) -> None:
+    def __init__(self, shared: DriverTrials, listener: socket.socket, sweep: SweepDriver,
+                 inputs: CallbackInputs) -> None:
+        self._inputs = inputs
         self._shared = shared
         self._listener = listener
         self._sweep = sweep
@@ -97,7 +103,7 @@ class _Threads:
             if (status := trial.skip()) is None:
                 trial.begin(is_alone=False)
                 self._shared.busy.add(trial.index)
-                trial.future = self._pool.submit(trial.run)
+                trial.future = self._pool.submit(trial.run_in_thread, self._inputs)
                 trial.future.add_done_callback(self._wake)
                 self._running.append(trial)
                 return
@@ -136,8 +142,11 @@ class _Threads:
                     yield from self._finish(trial)
                 elif trial.is_cut_short:
                     raise KeyboardInterrupt
-                elif trial.delegate.is_stopped():
-                    trial.stop()
+                elif not trial.was_stopped and trial.delegate.is_stopped():
+                    trial.was_stopped = True
+                    # An exception makes joblib kill its workers, which all threads share.
+                    if not multiprocessing.active_children():
+                        trial.abort()
             if wait([self._listener], 0) and (new := server.accept(self._listener, self._sweep.id)):
                 yield from self._start(_ThreadTrial(self._shared, new))
 
@@ -145,13 +154,11 @@ class _Threads:
         """Trials that are still running do so again when the sweep is resumed."""
         for trial in self._running:
             trial.explain_interrupt()
-            trial.stop()
+            trial.abort()
         for trial in self._running:
             self._sweep.stop_trials()
             # The trial would count as failed if its own process ended first.
             self._sweep.wait_for(trial.delegate.connection.fileno())
-            with trial.context.entered():
-                kill_subprocesses(of_earlier_attempts=False)
         if concurrent.futures.wait([one.future for one in self._running], GRACE_S).not_done:
             notify("a stopped trial's thread is still in native code; the script waits for it "
                    "before it exits, unless you press Ctrl-C")
@@ -163,7 +170,8 @@ class _Threads:
         self._waker.close()
 
 
-def in_threads(shared: DriverTrials, listener: socket.socket, sweep: SweepDriver) -> Entries:
-    with contextlib.closing(_Threads(shared, listener, sweep)) as threads:
+def in_threads(shared: DriverTrials, listener: socket.socket, sweep: SweepDriver,
+               inputs: CallbackInputs) -> Entries:
+    with contextlib.closing(_Threads(shared, listener, sweep, inputs)) as threads:
         with on_interrupt(sweep, threads.note_interrupt):
             yield from threads.entries()

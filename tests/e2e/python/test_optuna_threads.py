@@ -2,12 +2,14 @@
 """Without options, `n_jobs` runs an Optuna script's trials in threads."""
 import importlib.util
 import os
+import re
 import sys
 
-from lab import equal, main, repo, wait_for
+from lab import WINNOW, equal, main, repo, wait_for
 
 sys.path.insert(0, repo("tests", "peers"))
 from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
+from optuna_runner import PYTHON  # noqa: E402
 
 
 def states(lab):
@@ -131,18 +133,84 @@ def races_are_named(lab):
             wait_until(lambda: not trial.number or os.path.exists(f"set-{trial.number - 1}"))
             settings["rate"] = x = trial.suggest_float("x", 0, 1)
             note(f"set-{trial.number}", 1)
-            wait_until(lambda: trial.number == 5 or os.path.exists(f"set-{trial.number + 1}"))
+            wait_until(lambda: trial.number == 8 or os.path.exists(f"set-{trial.number + 1}"))
             best = {"x": x}
             for name in "checkpoint.pt", "best.pt":
                 with open(name, "w") as file: print(x, file=file)
             open("checkpoint.pt").read()
             return x
         optuna.create_study(sampler=optuna.samplers.RandomSampler()).optimize(
-            objective, n_trials=6, n_jobs=2)
+            objective, n_trials=9, n_jobs=2)
     """)
     errors = tune(lab)[2]
     equal([errors.count(name) for name in ("'settings'", "checkpoint.pt", "'best'", "best.pt")],
           [1, 1, 0, 0], errors)
+
+
+def callbacks_get_what_their_trial_left(lab):
+    write(lab, """
+        class Objective:
+            def __init__(self): self.score, self.best, self.last, self.models = 9, None, None, {}
+            def __call__(self, trial):
+                started.append(trial.number)
+                wait_until(lambda: len(started) == 3 and len(turns) == trial.number)
+                self.last = self.models[trial.number] = self.unread = [trial.number]
+                if trial.number < self.score: self.score, self.best = trial.number, [trial.number]
+                return trial.number
+            def record(self, study, trial):
+                print(*self.last, *self.best, self.score)
+                for number in range(len(self.models), 3):  # The others end meanwhile.
+                    turns.append(number)
+                    wait_until(lambda: number in self.models)
+                    time.sleep(0.3)
+        objective, started, turns = Objective(), [], []
+        optuna.create_study().optimize(objective, 3, n_jobs=3, callbacks=[objective.record])
+    """)
+    _, output, errors = tune(lab)
+    equal(sorted(output.splitlines()), ["0 0 0", "1 0 0", "2 0 0"])
+    equal(re.findall("a callback reads (.*), which", errors), ["'self.last'"])
+
+
+def a_stopped_trial_leaves_the_others_alone(lab):
+    for setup, ended in ("", "12"), ("pool = multiprocessing.Pool(1)", "012"):
+        write(lab, f"""
+            import multiprocessing, subprocess
+            {setup}
+            done = []
+            def objective(trial):
+                if trial.number == 0:
+                    done.append(0)
+                    wait_until(lambda: 2 in done)
+                if trial.number == 1:
+                    wait_until(lambda: done)
+                    subprocess.run([{WINNOW!r}, "stop", os.environ["WINNOW_SWEEP"] + "/0"],
+                                   capture_output=True, check=True)
+                    time.sleep(1)
+                print(trial.number, end="")
+                done.append(trial.number)
+                time.sleep(trial.number / 2)
+                return 0
+            optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
+        """)
+        equal("".join(sorted(tune(lab)[1])), ended)
+        equal(states(lab), ["cancelled", "finished", "finished"])
+
+
+def two_scripts_run_at_once(lab):
+    write(lab, """
+        def objective(trial):
+            note(f"{sys.argv[1]}-{trial.number}", 1)
+            wait_until(lambda: os.path.exists(sys.argv[2]))
+            return 0
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=4, n_jobs=2)
+        print(*states(study))
+    """)
+    scripts = []
+    for name, awaited in ("first", "second-1"), ("second", "first-3"):
+        scripts.append(lab.start("optuna", "--http", "none", PYTHON, "work/tune.py", name, awaited))
+        wait_for("its first trial", lambda: os.path.exists(lab.path(f"{name}-0")))
+    equal([(one.wait(), one.out().split()) for one in scripts], [(0, ["COMPLETE"] * 4)] * 2)
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -150,4 +218,5 @@ if importlib.util.find_spec("optuna") is None:
 else:
     main(variables_are_shared_and_come_back, each_trial_has_its_log_and_environment,
          a_kill_stops_a_resume_only_if_variables_changed, interrupted_subprocesses_run_again,
-         a_crash_fails_the_running_trials, races_are_named)
+         a_crash_fails_the_running_trials, races_are_named, callbacks_get_what_their_trial_left,
+         a_stopped_trial_leaves_the_others_alone, two_scripts_run_at_once)
