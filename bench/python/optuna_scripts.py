@@ -35,7 +35,7 @@ def optimize(study, objective, n_trials=None, timeout=None, **options):
         try:
             return objective(trial)
         finally:
-            print("seconds in the objective:", time.monotonic() - start)
+            print(f"seconds in the objective: {time.monotonic() - start}\\n", end="")
     path, known = f"../points-{next(calls)}", len(study.trials)
     waiting = sum(trial.state.name == "WAITING" for trial in study.trials)
     if os.path.exists(path):
@@ -78,14 +78,14 @@ def compare(script: Path, winnow: Path, seconds: float) -> dict[str, float]:
     with tempfile.TemporaryDirectory() as top:
         words = [str(winnow), "optuna", f"--home={top}/home", "--http=none"]
         base = run(Path(top, "optuna"), source, [])
-        one = run(Path(top, "1"), source, [*words, "--slots=1"])
+        one = run(Path(top, "1"), source, words)
         again = run(Path(top, "again"), source, [])
         two = run(Path(top, "2"), source, [*words, "--slots=2"])
     # With several slots, each trial has its own random numbers.
     print(f"{script.name:32} {base.seconds:5.1f} s, same output: {one.output == base.output}, "
           f"same files: {one.files == base.files}", flush=True)
     added = one.outside_objective - base.outside_objective
-    return {"Optuna again": again.seconds / base.seconds, "1 slot": one.seconds / base.seconds,
+    return {"Optuna again": again.seconds / base.seconds, "default": one.seconds / base.seconds,
             "added outside the objective": added / base.seconds,
             "2 slots": two.seconds / base.seconds}
 

@@ -6,6 +6,7 @@ import compileall
 import contextlib
 import copy
 import dataclasses
+import functools
 import json
 import math
 import os
@@ -46,6 +47,13 @@ PACKAGED_DIRECTORY = ".winnow-optuna"
 ARTIFACT_WAIT_S = 600.0
 
 _logger = optuna.logging.get_logger("optuna.study._optimize")
+
+
+@functools.cache
+def _compile_package() -> None:
+    """Otherwise each run and each separate trial would compile winnow's own code again."""
+    if sys.dont_write_bytecode and os.access(PACKAGE_DIR, os.W_OK):
+        compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
 
 
 @dataclasses.dataclass
@@ -125,9 +133,7 @@ class OptimizeCall:
                 not requests_gpus and os.path.exists("/dev/nvidia0")):
             self._driver.warn_once("gpus", "trials get no GPU unless you pass --slots 1, or "
                                    "request one with --set run.resources.gpus=1")
-        # Otherwise each run and each separate trial would compile winnow's own code again.
-        if sys.dont_write_bytecode and os.access(PACKAGE_DIR, os.W_OK):
-            compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
+        _compile_package()
 
     def _remaining(self) -> int | None:
         total = self._record["n_trials"]
