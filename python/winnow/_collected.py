@@ -15,7 +15,8 @@ import types
 from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
-from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
+from winnow._dependencies import (MISSING, Dependencies, Instructions, Location, instructions,
+                                  is_subscript)
 from winnow._fingerprint import PARTS_MAX, is_users
 from winnow._inspection import guarded, user_frames
 from winnow._source import nested_code
@@ -147,16 +148,31 @@ def _until(code: Instructions, wanted: set[str], others: set[str]) -> Instructio
 
 
 def _identifier(name: str) -> str:
-    """As the code has it."""
-    return name.partition(" ")[0].rpartition(".")[2]
+    """As the code has it, without a key."""
+    return re.split(r"[ \[]", name)[0].rpartition(".")[2]
 
 
 def _resets_first(name: str, function: types.CodeType) -> bool:
     """Whether it always assigns or clears the variable before any other use."""
     code = list(dis.get_instructions(function))
-    start = _until(code, {_identifier(name)}, set())
-    return start is not None and (
-        start[-1].opname.startswith("STORE") or code[len(start)].argval == "clear")
+    if (start := _until(code, {_identifier(name)}, set())) is None:
+        return False
+    use = code[len(start) - 1:][:3]
+    return use[0].opname.startswith("STORE") or use[1].argval == "clear" or (
+        use[-1].opname == "STORE_SUBSCR" and name.endswith(f"[{use[1].argval}]"))
+
+
+def _assigned(used: Dependencies) -> dict[str, Location]:
+    """The variables, attributes and fixed entries of dicts that the function assigns."""
+    code = [one for called in _called_code(used) for one in instructions(called)[0]]
+    names = {one.argval for one in code
+             if one.opname in ("STORE_GLOBAL", "STORE_DEREF", "STORE_ATTR")}
+    entries = {(holder.argval, key.argval) for holder, key, last in zip(code, code[1:], code[2:])
+               if key.opname == "LOAD_CONST" and last.opname == "STORE_SUBSCR"}
+    found = {name: one for name, one in used.locations.items() if _identifier(name) in names}
+    found.update((f"{name}[{key}]", Location(value, key)) for name, value in used.values.items()
+                 for holder, key in entries if type(value) is dict and holder == _identifier(name))
+    return {name: one for name, one in found.items() if name.rpartition(".")[0] not in found}
 
 
 class CollectedResults:
@@ -259,20 +275,18 @@ class CollectedResults:
         codes = [code for code in _called_code(self._used)
                  if list(_uses(name, instructions(code)[0]))]
         uses = [list(_uses(name, instructions(code)[0])) for code in codes]
-        if self.initial[name].startswith("empty"):
+        if self.initial.get(name, "").startswith("empty"):
             return any(map(any, uses)) and not _resets_first(name, codes[0])
         return bool(uses) and all(found[0] for found in uses)
 
-    def left_for(self, callback: Dependencies) -> list[str]:
+    def left_for(self, callback: Dependencies) -> dict[str, Location]:
         """The variables in which any trial leaves its own result, and which the callback reads. An
         objective that knows the best score may assign only the best model."""
-        own = _called_code(self._used)
-        stored = {one.argval for code in own for one in instructions(code)[0]
-                  if one.opname in ("STORE_GLOBAL", "STORE_DEREF", "STORE_ATTR")}
-        assigned = [name for name in self._used.locations if _identifier(name) in stored]
-        if any(map(self.is_carried_over, assigned)) or any(
-                _BEST_WORDS.intersection(code.co_names) for code in own):
-            assigned = [name for name in assigned if _resets_first(name, own[0])]
-        return [name for name in assigned if any(
-            next(_uses(name, instructions(code)[0]), False)
-            for code in _called_code(callback) if code not in own)]
+        own, assigned = _called_code(self._used), _assigned(self._used)
+        whole = {name.partition("[")[0] for name in assigned}  # As in `best.get("loss")`.
+        knows_best = any(map(self.is_carried_over, {*assigned, *whole})) or any(
+            _BEST_WORDS.intersection(code.co_names) for code in own)
+        readers = [instructions(code)[0] for code in _called_code(callback) if code not in own]
+        return {name: location for name, location in assigned.items()
+                if (not knows_best or _resets_first(name, own[0]))
+                and any(next(_uses(name, code, counts_dict=True), False) for code in readers)}

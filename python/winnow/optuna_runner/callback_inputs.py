@@ -28,9 +28,9 @@ class CallbackInputs:
     def _find(self) -> dict[str, Location]:
         if not self._callbacks:
             return {}
-        results = CollectedResults(used := variables.dependencies(self._function))
-        return {name: used.locations[name] for one in self._callbacks
-                for name in results.left_for(variables.dependencies(one))}
+        results = CollectedResults(variables.dependencies(self._function))
+        return {name: location for one in self._callbacks
+                for name, location in results.left_for(variables.dependencies(one)).items()}
 
     def names(self) -> list[str]:
         """After a complete trial, which may have created the variables."""

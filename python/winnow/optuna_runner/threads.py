@@ -9,11 +9,13 @@ from __future__ import annotations
 import concurrent.futures
 import contextlib
 import ctypes
+import math
 import multiprocessing
 import os
 import resource
 import socket
 import threading
+import time
 from collections.abc import Iterator
 from multiprocessing.connection import wait
 
@@ -42,6 +44,7 @@ class _ThreadTrial(DriverTrial):
         super().__init__(shared, delegate)
         self.context = ThreadContext(delegate)
         self.was_stopped = False
+        self.returned_at = math.inf
         self._thread: int | None = None
         self._lock = threading.Lock()
 
@@ -58,9 +61,13 @@ class _ThreadTrial(DriverTrial):
                 self._thread = None
 
     def run_in_thread(self, inputs: CallbackInputs) -> None:
+        def note_return() -> None:
+            self.returned_at = time.monotonic()
+            inputs.note_return(self.index)
+
         with self.context.entered(), server.logging_usage(resource.RUSAGE_THREAD):
             with self._stoppable():
-                self.run(lambda: inputs.note_return(self.index))
+                self.run(note_return)
 
     def abort(self) -> None:
         """Raises TrialStopped in the thread, once that is back in Python code."""
@@ -135,18 +142,24 @@ class _Threads:
             self._alarm.recv(1)
         return is_running
 
+    def _check_stops(self) -> None:
+        for trial in self._running:
+            if trial.is_cut_short:
+                raise KeyboardInterrupt
+            if not trial.was_stopped and trial.delegate.is_stopped():
+                trial.was_stopped = True
+                # An exception makes joblib kill its workers, which all threads share.
+                if not multiprocessing.active_children():
+                    trial.abort()
+
     def entries(self) -> Entries:
+        """In the order in which the trials have returned."""
         while self._wait():
-            for trial in list(self._running):
-                if trial.future.done():
-                    yield from self._finish(trial)
-                elif trial.is_cut_short:
-                    raise KeyboardInterrupt
-                elif not trial.was_stopped and trial.delegate.is_stopped():
-                    trial.was_stopped = True
-                    # An exception makes joblib kill its workers, which all threads share.
-                    if not multiprocessing.active_children():
-                        trial.abort()
+            if ended := [one for one in self._running
+                         if one.returned_at < math.inf or one.future.done()]:
+                yield from self._finish(min(ended, key=lambda one: one.returned_at))
+            else:
+                self._check_stops()
             if wait([self._listener], 0) and (new := server.accept(self._listener, self._sweep.id)):
                 yield from self._start(_ThreadTrial(self._shared, new))
 

@@ -153,26 +153,27 @@ def callbacks_get_what_their_trial_left(lab):
             def __init__(self): self.score, self.best, self.last, self.models = 9, None, None, {}
             def __call__(self, trial):
                 started.append(trial.number)
-                wait_until(lambda: len(started) == 3 and len(turns) == trial.number)
+                wait_until(lambda: len(started) == 3 and len(turns) == -trial.number % 3)
+                state["last"] = [trial.number]
                 self.last = self.models[trial.number] = self.unread = [trial.number]
                 if trial.number < self.score: self.score, self.best = trial.number, [trial.number]
                 return trial.number
             def record(self, study, trial):
-                print(*self.last, *self.best, self.score)
+                print(*self.last, *state["last"], *self.best, self.score)
                 for number in range(len(self.models), 3):  # The others end meanwhile.
                     turns.append(number)
-                    wait_until(lambda: number in self.models)
+                    wait_until(lambda: len(self.models) > number)
                     time.sleep(0.3)
-        objective, started, turns = Objective(), [], []
+        objective, started, turns, state = Objective(), [], [], {}
         optuna.create_study().optimize(objective, 3, n_jobs=3, callbacks=[objective.record])
     """)
     _, output, errors = tune(lab)
-    equal(sorted(output.splitlines()), ["0 0 0", "1 0 0", "2 0 0"])
-    equal(re.findall("a callback reads (.*), which", errors), ["'self.last'"])
+    equal(output.splitlines(), ["0 0 0 0", "2 2 0 0", "1 1 0 0"])
+    equal(re.findall("a callback reads (.*), which", errors), ["'self.last', 'state[last]'"])
 
 
 def a_stopped_trial_leaves_the_others_alone(lab):
-    for setup, ended in ("", "12"), ("pool = multiprocessing.Pool(1)", "012"):
+    for setup, ended in ("", "12"), ("pool = multiprocessing.get_context('fork').Pool(1)", "012"):
         write(lab, f"""
             import multiprocessing, subprocess
             {setup}
