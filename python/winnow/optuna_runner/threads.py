@@ -82,7 +82,6 @@ class _ThreadTrial(DriverTrial):
     def close(self) -> None:
         self.context.close()
         self.delegate.connection.close()
-        self._shared.busy.discard(self.index)
 
 
 class _Threads:
@@ -128,6 +127,9 @@ class _Threads:
             trial.context.close()  # The log may lack an unfinished line.
             trial.delegate.send_status(status)
         self._running.remove(trial)
+        # Otherwise it runs again, so no snapshot may have its changes.
+        if trial.entry["result"] or not self._sweep.interrupted:
+            self._shared.busy.discard(trial.index)
         trial.close()
         agent.flush_output()
         if trial.entry["result"]:
@@ -178,6 +180,7 @@ class _Threads:
         for trial in self._running:
             if trial.future.done():
                 trial.close()
+        self._shared.busy &= {one.index for one in self._running if not one.future.done()}
         self._pool.shutdown(wait=not self._running)
         self._alarm.close()
         self._waker.close()
