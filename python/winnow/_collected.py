@@ -15,8 +15,7 @@ import types
 from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
-from winnow._dependencies import (MISSING, Dependencies, Instructions, Location, instructions,
-                                  is_subscript)
+from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
 from winnow._fingerprint import PARTS_MAX, is_users
 from winnow._inspection import guarded, user_frames
 from winnow._source import nested_code
@@ -27,7 +26,6 @@ SHOWN_MAX = 5
 
 # Scripts need these only to add to a variable, or to set it again.
 _WRITING_METHODS = "append", "extend", "add", "update", "clear"
-_BEST_WORDS = {"best_value", "best_trial"}
 _SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR", "FAST", "CHECK", "BORROW"
 
 
@@ -99,9 +97,8 @@ def _scopes() -> list[Mapping[str, Any]]:
 def _called_code(used: Dependencies) -> list[types.CodeType]:
     """Without the methods that only a library might call, since the script may call them too."""
     codes = [one.__code__ for one in used.functions.values()]
-    called = [code for code in codes[:1] if code.co_name != "__init__"]
-    called += [one.__code__ for name, one in used.functions.items()
-               if "." not in name or one.__name__ == "__call__"]
+    called = codes[:1] + [one.__code__ for name, one in used.functions.items()
+                          if "." not in name or one.__name__ == "__call__"]
     for code in called:  # It grows by the methods that these name.
         words = {word for one in (code, *nested_code(code)) for word in one.co_names}
         called += [one for one in codes if one.co_name in words and one not in called]
@@ -147,32 +144,12 @@ def _until(code: Instructions, wanted: set[str], others: set[str]) -> Instructio
     return None
 
 
-def _identifier(name: str) -> str:
-    """As the code has it, without a key."""
-    return re.split(r"[ \[]", name)[0].rpartition(".")[2]
-
-
 def _resets_first(name: str, function: types.CodeType) -> bool:
     """Whether it always assigns or clears the variable before any other use."""
     code = list(dis.get_instructions(function))
-    if (start := _until(code, {_identifier(name)}, set())) is None:
-        return False
-    use = code[len(start) - 1:][:3]
-    return use[0].opname.startswith("STORE") or use[1].argval == "clear" or (
-        use[-1].opname == "STORE_SUBSCR" and name.endswith(f"[{use[1].argval}]"))
-
-
-def _assigned(used: Dependencies) -> dict[str, Location]:
-    """The variables, attributes and fixed entries of dicts that the function assigns."""
-    code = [one for called in _called_code(used) for one in instructions(called)[0]]
-    names = {one.argval for one in code
-             if one.opname in ("STORE_GLOBAL", "STORE_DEREF", "STORE_ATTR")}
-    entries = {(holder.argval, key.argval) for holder, key, last in zip(code, code[1:], code[2:])
-               if key.opname == "LOAD_CONST" and last.opname == "STORE_SUBSCR"}
-    found = {name: one for name, one in used.locations.items() if _identifier(name) in names}
-    found.update((f"{name}[{key}]", Location(value, key)) for name, value in used.values.items()
-                 for holder, key in entries if type(value) is dict and holder == _identifier(name))
-    return {name: one for name, one in found.items() if name.rpartition(".")[0] not in found}
+    start = _until(code, {name.rpartition(".")[2]}, set())
+    return start is not None and (
+        start[-1].opname.startswith("STORE") or code[len(start)].argval == "clear")
 
 
 class CollectedResults:
@@ -275,18 +252,6 @@ class CollectedResults:
         codes = [code for code in _called_code(self._used)
                  if list(_uses(name, instructions(code)[0]))]
         uses = [list(_uses(name, instructions(code)[0])) for code in codes]
-        if self.initial.get(name, "").startswith("empty"):
+        if self.initial[name].startswith("empty"):
             return any(map(any, uses)) and not _resets_first(name, codes[0])
         return bool(uses) and all(found[0] for found in uses)
-
-    def left_for(self, callback: Dependencies) -> dict[str, Location]:
-        """The variables in which any trial leaves its own result, and which the callback reads. An
-        objective that knows the best score may assign only the best model."""
-        own, assigned = _called_code(self._used), _assigned(self._used)
-        whole = {name.partition("[")[0] for name in assigned}  # As in `best.get("loss")`.
-        knows_best = any(map(self.is_carried_over, {*assigned, *whole})) or any(
-            _BEST_WORDS.intersection(code.co_names) for code in own)
-        readers = [instructions(code)[0] for code in _called_code(callback) if code not in own]
-        return {name: location for name, location in assigned.items()
-                if (not knows_best or _resets_first(name, own[0]))
-                and any(next(_uses(name, code, counts_dict=True), False) for code in readers)}

@@ -121,24 +121,35 @@ class DriverTrial:
                 with self._appends.recording(shared.driver.open_files):
                     self._call.run(shared.reads, on_return)
 
+    @property
+    def is_told(self) -> bool:
+        """Then the study has its result, and it must not run again."""
+        return self._call.is_told
+
+    def _has_subprocesses(self) -> bool:
+        """A child may have been reaped just before this."""
+        return _has_children() or resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
+
     def note_interrupt(self) -> None:
-        """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too. A
-        child may have been reaped just before this."""
-        self.is_cut_short = _has_children() or (
-            resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped)
+        """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too."""
+        self.is_cut_short = self._has_subprocesses()
 
     def explain_interrupt(self) -> None:
         if self.is_cut_short:
             notify(f"trial {self._shared.files.name}/{self.index} has used subprocesses, which "
                    "Ctrl-C may have killed, so it stops now and runs again when you resume")
 
-    def finish(self, got_signal: bool = False, **details: Any) -> int:
-        """Returns the exit status, or raises if the result cannot be trusted. `got_signal`: Ctrl-C
-        has reached the objective's thread, and may be the cause of an exception."""
+    def _check_result(self, got_signal: bool = False) -> None:
         if self.delegate.is_stopped():
             raise server.TrialStopped
         if self.is_cut_short or (got_signal and self._call.has_raised):
             raise KeyboardInterrupt
+
+    def finish(self, got_signal: bool = False, **details: Any) -> int:
+        """Returns the exit status, or raises if the result cannot be trusted. `got_signal`: Ctrl-C
+        has reached the objective's thread, and may be the cause of an exception."""
+        if not self.is_told:
+            self._check_result(got_signal)
         result, ended = self._call.finish()
         result.update(details, warnings={"appended": self._appends.finish()},
                       reran_subprocesses=self._appends.may_have_unseen_repeats())

@@ -153,6 +153,7 @@ class _ConnectedTrial:
 
 # Those whose objective is being called, by the `id` of their `trial`.
 _running: dict[int, _ConnectedTrial] = {}
+_telling = threading.Lock()  # `warnings.warn` is replaced meanwhile.
 
 
 def running_trials() -> list[Any]:
@@ -254,7 +255,7 @@ def describe(study: Any, ended: Any, job: dict[str, Any], codec: Codec) -> dict[
 
 
 class Call:
-    """One call of the objective. `run` may be in another thread than the other steps."""
+    """One call of the objective. Its steps may be in different threads."""
 
     def __init__(self, study: Any, trial_id: int, arguments: dict[str, Any], job: dict[str, Any],
                  codec: Codec) -> None:
@@ -268,6 +269,7 @@ class Call:
         self._trial = self._connected.trial
         self._outcome: dict[str, Any] = {"message": ""}
         self._values = self._state = None
+        self.is_told = False
         if str(self._trial.number) != agent.environment()["WINNOW_TRIAL"]:
             agent.log("tag", sweep_file.NUMBER_TAG, str(self._trial.number))
 
@@ -302,10 +304,11 @@ class Call:
             finally:
                 del _running[id(self._trial)]
 
-    def _tell(self) -> None:
-        trial = self._trial
+    def tell(self) -> tuple[Any, dict[str, Any]]:
+        """Ends the trial, as Optuna does. Returns it, and its message and error."""
+        trial, self.is_told = self._trial, True
         try:
-            with _collecting_warnings() as caught, self._connected.asking_winnow():
+            with _telling, _collecting_warnings() as caught, self._connected.asking_winnow():
                 told = trial.study.tell(trial, self._values, self._state)
             if self._state is None and told.state == TrialState.FAIL:
                 self._outcome["message"] = caught[0].rstrip(".") if caught else "no value"
@@ -313,10 +316,12 @@ class Call:
             self._outcome = _failure(error, (), self._codec)
             if not trial.storage.get_trial(trial._trial_id).state.is_finished():
                 trial.storage.set_trial_state_values(trial._trial_id, TrialState.FAIL)
+        return trial.storage.get_trial(trial._trial_id), self._outcome
 
     def finish(self) -> tuple[dict[str, Any], Any]:
-        """Ends the trial, as Optuna does. Returns the result for the driver, and that trial."""
-        self._tell()
+        """Returns the result for the driver, and the ended trial."""
+        if not self.is_told:
+            self.tell()
         ended = self._study._storage.get_trial(self._trial._trial_id)
         return {**describe(self._study, ended, self._job, self._codec), **self._outcome,
                 "opened": self._opened, "modules": user_modules(self._imported)}, ended

@@ -27,14 +27,13 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
 from winnow.optuna_runner.attempts import Appends
-from winnow.optuna_runner.callback_inputs import CallbackInputs
 from winnow.optuna_runner.driver_trials import DriverTrials, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
-from winnow.optuna_runner.state import (EXIT_FILE, SweepDirectory, all_trials, read_pickle,
-                                        user_modules, write_file)
+from winnow.optuna_runner.state import (CALLED_BACK, EXIT_FILE, SweepDirectory, all_trials,
+                                        read_pickle, user_modules, write_file)
 from winnow.optuna_runner.study_writer import StudyWriter, blank_trial, next_trial_id
 from winnow.optuna_runner.threads import in_threads, thread_count
 from winnow.optuna_runner.trial_warnings import TrialWarnings
@@ -82,9 +81,7 @@ class OptimizeCall:
         self._call = CallRecord(driver, study, arguments)
         self._signature, self._record = self._call.signature, self._call.stored
         self._is_sequential = self._options.is_sequential(arguments["n_jobs"])
-        has_threads = self._options.uses_driver and not self._is_sequential
-        self._callback_inputs = CallbackInputs(arguments["func"],
-                                               self._callbacks if has_threads else ())
+        self._thread_errors: dict[int, BaseException | None] = {}  # Of callbacks, by index.
         self._is_in_memory = isinstance(study._storage, optuna.storages.InMemoryStorage)
         self._deferred: list[Any] = []
         self.error: BaseException | None = None
@@ -432,8 +429,9 @@ class OptimizeCall:
                 forked = ForkedTrials(self._driver, self._study, self._arguments, sweep.job, files)
                 stack.enter_context(forked.serving(listener, process))
             elif self._place is Place.DRIVER:
-                entries = (in_sequence(local, listener, process) if self._is_sequential
-                           else in_threads(local, listener, process, self._callback_inputs))
+                call_back = functools.partial(self._call_back_in_thread, files)
+                entries = in_sequence(local, listener, process) if self._is_sequential else (
+                    in_threads(local, listener, process, call_back if self._callbacks else None))
                 for entry in stack.enter_context(contextlib.closing(entries)):
                     self._accept(entry, sweep)
                     self._stop_if_over(process, files)
@@ -587,7 +585,9 @@ class OptimizeCall:
         files, reference = sweep.files, f"{sweep.files.name}/{entry['index']}"
         result, trial = self._store(entry, sweep), sweep.writer.get(entry["index"])
         self._deferred += map(self._codec.unpack_trial, result.get("added", []))
-        self._log(trial, result)
+        was_called_back = files.has(mark := f"{CALLED_BACK}{entry['index']}")
+        if not was_called_back:
+            self._log(trial, result)
         self._warnings.check_result(trial, result, self._codec.lost, reference)
         self._call.note_reads(result.get("opened", []))
         self._call.note_outputs(result.get("written", []))
@@ -599,17 +599,16 @@ class OptimizeCall:
             self._warnings.check_shared_variables(reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):
             self._warnings.warn("constraint", ["set_constraint"], reference)
-        if self._callbacks and self.error is None:
-            with self._warnings.watching_callbacks(self._place is Place.DRIVER, reference):
-                with files.timing_callbacks(), self._callback_inputs.as_left_by(entry["index"]):
-                    self._call_back(trial)
-            if trial.state == TrialState.COMPLETE:
-                self._warnings.warn("left", self._callback_inputs.names(), reference)
+        if was_called_back:
+            self._handle_callback_error(self._thread_errors.pop(entry["index"], None), files, mark)
+        elif self._callbacks and self.error is None:
+            self._handle_callback_error(self._call_back(files, entry["index"], trial), files, mark)
         if self._is_in_memory or self._place is not Place.DRIVER:
             self._share_attrs(files)
         if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential:
             self._warnings.warn("attrs", ["study.user_attrs"], reference)
         self._save(is_last=self._process is not None and self._process.interrupted)
+        files.unmark(mark)
         self._progress.update(time.monotonic() - self._started, self._study)
 
     def _check_modules(self, hashes: dict[str, str | None], reference: str) -> None:
@@ -627,17 +626,34 @@ class OptimizeCall:
             self._attrs, self._attrs_changed = attrs, True
             write_file(files.path("study"), pickle.dumps(attrs, codec.PROTOCOL))
 
-    def _call_back(self, trial: Any) -> None:
-        try:
-            for callback in self._callbacks:
-                callback(self._study, copy.deepcopy(trial))
-        except BaseException as error:
-            # Ctrl-C also reaches the programs that a callback has started.
-            if self._process is not None and self._process.interrupted:
-                raise KeyboardInterrupt from error
-            if isinstance(error, KeyboardInterrupt):  # The callback's own way to end the script.
-                self._save(is_last=True)
-                raise
+    def _call_back(self, files: SweepDirectory, index: int, trial: Any) -> BaseException | None:
+        with self._warnings.watching_callbacks(self._place is Place.DRIVER,
+                                               f"{files.name}/{index}"), files.timing_callbacks():
+            try:
+                for callback in self._callbacks:
+                    callback(self._study, copy.deepcopy(trial))
+            except BaseException as error:
+                return error
+        return None
+
+    def _call_back_in_thread(self, files: SweepDirectory, index: int, trial: Any,
+                             outcome: dict[str, Any]) -> None:
+        """Before `_accept`."""
+        os.close(os.open(files.path(f"{CALLED_BACK}{index}"), os.O_CREAT, 0o600))
+        self._log(trial, outcome)
+        if outcome.get("caught", True):
+            self._thread_errors[index] = self._call_back(files, index, trial)
+
+    def _handle_callback_error(self, error: BaseException | None, files: SweepDirectory,
+                               mark: str) -> None:
+        # Ctrl-C also reaches the programs that a callback has started.
+        if error is not None and self._process is not None and self._process.interrupted:
+            raise KeyboardInterrupt from error
+        if isinstance(error, KeyboardInterrupt):  # The callback's own way to end the script.
+            self._save(is_last=True)
+            files.unmark(mark)
+            raise error
+        if self.error is None:
             self.error = error
 
     def _log(self, trial: Any, result: dict[str, Any]) -> None:

@@ -209,11 +209,12 @@ class CallRecord:
         if any(files.has("variables") or files.has("callbacks") for files in sweeps):
             raise CannotResume("an earlier release of winnow saved the script's variables")
         entries = (entry for files in sweeps for entry in files.results())
-        unhandled = [entry for position, entry in enumerate(entries)
+        unhandled = [entry["index"] for position, entry in enumerate(entries)
                      if position >= progress["count"] and "status" not in entry]
+        unhandled += [index for files in sweeps for index in files.called_back()]
         if unhandled and (self._callbacks or progress["variables"]):
             raise CannotResume(f"the script was killed at the end of trial {sweeps[-1].name}/"
-                               f"{unhandled[0]['index']}, or in its callbacks")
+                               f"{unhandled[0]}, or in its callbacks")
         if not earlier["done"]:
             self._driver.resumed_files.check_generated(earlier.get("data", {}))
             named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0),

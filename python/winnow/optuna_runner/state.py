@@ -38,6 +38,8 @@ STARTED_BYTES_READ = 1 << 16
 CALLBACK_TIMES = "callback-times"
 CHECKED_FILES = "checked-files"
 CHECKED_BYTES_MAX = 1 << 19
+# With a trial's index: its thread has begun the callbacks, and no snapshot has their effects yet.
+CALLED_BACK = "called-back-"
 SWEEP_LOCK = "sweep.lock"
 DRIVER_POLL_S = 0.005
 STOP_WAIT_S = 5.0
@@ -211,6 +213,7 @@ class SweepDirectory:
         self.directory = directory
         self.name = os.path.basename(directory)
         self._bytes_read = 0
+        self._timed: set[io.FileIO] = set()
 
     def path(self, name: str) -> str:
         return os.path.join(self.directory, name)
@@ -303,10 +306,13 @@ class SweepDirectory:
         """Otherwise an agent would take the files that they write for those of running trials."""
         with io.FileIO(self.path(CALLBACK_TIMES), "a") as file:
             file.write(b"%d\n" % (1000 * file_time()))
+            self._timed.add(file)
             try:
                 yield
             finally:
-                file.write(b"-%d\n" % (1000 * time.time()))
+                self._timed.remove(file)
+                if not self._timed:  # Those of threads overlap.
+                    file.write(b"-%d\n" % (1000 * time.time()))
 
     def add_checked_files(self, paths: Iterable[str]) -> None:
         """Leaves it to the driver to warn if concurrent trials share these outputs."""
@@ -314,6 +320,10 @@ class SweepDirectory:
         with io.FileIO(self.path(CHECKED_FILES), "a") as file:
             if file.tell() + len(names) <= CHECKED_BYTES_MAX:
                 file.write(names)
+
+    def called_back(self) -> list[str]:
+        return [name.removeprefix(CALLED_BACK) for name in os.listdir(self.directory)
+                if name.startswith(CALLED_BACK)]
 
     def _unhandled(self) -> list[str]:
         return [name for name in os.listdir(self.directory) if name.startswith("unhandled-")]

@@ -1,36 +1,39 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs trials in threads of the driver, as Optuna does for `n_jobs`.
 
-Only the objective runs there. The main thread begins and ends the trials and calls the callbacks,
-so results are stored in the order in which they are handled.
+The callbacks follow the objective at once in its thread, because they often take its model from a
+variable that the next trial replaces. The main thread begins the trials and stores their results.
 """
 from __future__ import annotations
 
 import concurrent.futures
 import contextlib
+import contextvars
 import ctypes
-import math
 import multiprocessing
 import os
 import resource
 import socket
 import threading
-import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from multiprocessing.connection import wait
+from typing import Any
 
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, server
 from winnow.optuna_runner.attempts import kill_subprocesses
-from winnow.optuna_runner.callback_inputs import CallbackInputs
 from winnow.optuna_runner.driver_trials import DriverTrial, DriverTrials, Entries, on_interrupt
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.separate import FILES_MAX
 from winnow.optuna_runner.thread_context import ThreadContext
 
 GRACE_S = 2.0
+ABORT_POLL_S = 0.1
 # The agent needs five file descriptors for each, and usually may have 1,024.
 THREADS_MAX = 128
+
+# Gets a trial's index, the ended trial, and its message and error.
+CallBack = Callable[[int, Any, dict[str, Any]], None]
 
 
 def thread_count(n_jobs: int) -> int:
@@ -44,7 +47,6 @@ class _ThreadTrial(DriverTrial):
         super().__init__(shared, delegate)
         self.context = ThreadContext(delegate)
         self.was_stopped = False
-        self.returned_at = math.inf
         self._thread: int | None = None
         self._lock = threading.Lock()
 
@@ -60,14 +62,17 @@ class _ThreadTrial(DriverTrial):
             with self._lock:
                 self._thread = None
 
-    def run_in_thread(self, inputs: CallbackInputs) -> None:
-        def note_return() -> None:
-            self.returned_at = time.monotonic()
-            inputs.note_return(self.index)
+    def _call_back(self, call_back: CallBack, handle_signals: Callable[[], None]) -> None:
+        if self._has_subprocesses():  # Ctrl-C may have ended one before the main thread knows.
+            handle_signals()
+        self._check_result()
+        # Without the trial's environment and log.
+        contextvars.Context().run(call_back, self.index, *self._call.tell())
 
+    def run_in_thread(self, call_back: CallBack | None, handle_signals: Callable[[], None]) -> None:
         with self.context.entered(), server.logging_usage(resource.RUSAGE_THREAD):
             with self._stoppable():
-                self.run(note_return)
+                self.run(lambda: self._call_back(call_back, handle_signals) if call_back else None)
 
     def abort(self) -> None:
         """Raises TrialStopped in the thread, once that is back in Python code."""
@@ -86,13 +91,14 @@ class _ThreadTrial(DriverTrial):
 
 class _Threads:
     def __init__(self, shared: DriverTrials, listener: socket.socket, sweep: SweepDriver,
-                 inputs: CallbackInputs) -> None:
-        self._inputs = inputs
+                 call_back: CallBack | None) -> None:
+        self._call_back = call_back
         self._shared = shared
         self._listener = listener
         self._sweep = sweep
         self._pool = concurrent.futures.ThreadPoolExecutor(thread_count(shared.arguments["n_jobs"]))
         self._running: list[_ThreadTrial] = []
+        self._waiting: list[threading.Event] = []
         self._alarm, self._waker = socket.socketpair()
 
     def _wake(self, *_: object) -> None:
@@ -109,7 +115,8 @@ class _Threads:
             if (status := trial.skip()) is None:
                 trial.begin(is_alone=False)
                 self._shared.busy.add(trial.index)
-                trial.future = self._pool.submit(trial.run_in_thread, self._inputs)
+                trial.future = self._pool.submit(trial.run_in_thread, self._call_back,
+                                                 self._handle_signals)
                 trial.future.add_done_callback(self._wake)
                 self._running.append(trial)
                 return
@@ -144,24 +151,33 @@ class _Threads:
             self._alarm.recv(1)
         return is_running
 
+    def _handle_signals(self) -> None:
+        """In a trial's thread. Returns once the main thread has run its signal handlers."""
+        self._waiting.append(event := threading.Event())
+        self._wake()
+        while not event.wait(ABORT_POLL_S):
+            pass
+
     def _check_stops(self) -> None:
         for trial in self._running:
-            if trial.is_cut_short:
-                raise KeyboardInterrupt
             if not trial.was_stopped and trial.delegate.is_stopped():
                 trial.was_stopped = True
                 # An exception makes joblib kill its workers, which all threads share.
-                if not multiprocessing.active_children():
+                if not trial.is_told and not multiprocessing.active_children():
                     trial.abort()
+        # Callbacks cannot run again, so they may finish first.
+        if any(one.is_cut_short for one in self._running) and not any(
+                one.is_told for one in self._running):
+            raise KeyboardInterrupt
 
     def entries(self) -> Entries:
-        """In the order in which the trials have returned."""
         while self._wait():
-            if ended := [one for one in self._running
-                         if one.returned_at < math.inf or one.future.done()]:
-                yield from self._finish(min(ended, key=lambda one: one.returned_at))
-            else:
-                self._check_stops()
+            while self._waiting:
+                self._waiting.pop().set()
+            for trial in list(self._running):
+                if trial.future.done() and (trial.is_told or not trial.is_cut_short):
+                    yield from self._finish(trial)
+            self._check_stops()
             if wait([self._listener], 0) and (new := server.accept(self._listener, self._sweep.id)):
                 yield from self._start(_ThreadTrial(self._shared, new))
 
@@ -187,7 +203,7 @@ class _Threads:
 
 
 def in_threads(shared: DriverTrials, listener: socket.socket, sweep: SweepDriver,
-               inputs: CallbackInputs) -> Entries:
-    with contextlib.closing(_Threads(shared, listener, sweep, inputs)) as threads:
+               call_back: CallBack | None) -> Entries:
+    with contextlib.closing(_Threads(shared, listener, sweep, call_back)) as threads:
         with on_interrupt(sweep, threads.note_interrupt):
             yield from threads.entries()

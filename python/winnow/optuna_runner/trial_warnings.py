@@ -37,9 +37,6 @@ _TEXTS = {
     "race": "{} had the parameters of another running trial when trial {} ended. The threads of "
             "n_jobs share variables, as under Optuna, so they may get each other's results. Use "
             "local variables, or pass --slots N for separate processes",
-    "left": "a callback reads {}, which each trial assigns. The threads of n_jobs share variables, "
-            "so the callback for trial {} and others may get another trial's value. Use a dict "
-            "with trial.number as its key, or pass --slots 1",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "

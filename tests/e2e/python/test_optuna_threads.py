@@ -2,7 +2,6 @@
 """Without options, `n_jobs` runs an Optuna script's trials in threads."""
 import importlib.util
 import os
-import re
 import sys
 
 from lab import WINNOW, equal, main, repo, wait_for
@@ -101,7 +100,7 @@ def interrupted_subprocesses_run_again(lab):
                 return child.wait()
             return 7
         study = optuna.create_study()
-        study.optimize(objective, n_trials=3, n_jobs=2)
+        study.optimize(objective, n_trials=3, n_jobs=2, callbacks=[lambda *_: None])
         print([trial.value for trial in study.trials])
     """)
     tune(lab, status=130)
@@ -147,29 +146,34 @@ def races_are_named(lab):
           [1, 1, 0, 0], errors)
 
 
-def callbacks_get_what_their_trial_left(lab):
+def callbacks_follow_in_the_same_thread(lab):
+    check_exact(lab, """
+        import threading
+        def objective(trial):
+            threading.current_thread().name = f"trial {trial.number}"
+            return trial.number
+        def record(study, trial):
+            names[trial.value] = threading.current_thread().name
+            wait_until(lambda: len(names) > 1)
+        names = {}
+        optuna.create_study().optimize(objective, 4, n_jobs=2, callbacks=[record])
+        print(sorted(names.items()))
+    """, interruptions=0)
+
+
+def a_kill_in_a_callback_stops_a_resume(lab):
     write(lab, """
-        class Objective:
-            def __init__(self): self.score, self.best, self.last, self.models = 9, None, None, {}
-            def __call__(self, trial):
-                started.append(trial.number)
-                wait_until(lambda: len(started) == 3 and len(turns) == -trial.number % 3)
-                state["last"] = [trial.number]
-                self.last = self.models[trial.number] = self.unread = [trial.number]
-                if trial.number < self.score: self.score, self.best = trial.number, [trial.number]
-                return trial.number
-            def record(self, study, trial):
-                print(*self.last, *state["last"], *self.best, self.score)
-                for number in range(len(self.models), 3):  # The others end meanwhile.
-                    turns.append(number)
-                    wait_until(lambda: len(self.models) > number)
-                    time.sleep(0.3)
-        objective, started, turns, state = Objective(), [], [], {}
-        optuna.create_study().optimize(objective, 3, n_jobs=3, callbacks=[objective.record])
+        def record(study, trial):
+            note("handled", trial.number)
+            if trial.number == 2: os.kill(os.getppid(), 9), os.kill(os.getpid(), 9)
+        study = optuna.create_study(storage="sqlite:///../study.db", study_name="a")
+        study.optimize(lambda trial: 0, 4, n_jobs=2, callbacks=[record])
     """)
-    _, output, errors = tune(lab)
-    equal(output.splitlines(), ["0 0 0 0", "2 2 0 0", "1 1 0 0"])
-    equal(re.findall("a callback reads (.*), which", errors), ["'self.last', 'state[last]'"])
+    tune(lab, status=-9)
+    check_stop(lab, "in its callbacks")
+    tune(lab, "--study-only")
+    equal(lab.lines("work/handled").count("2"), 1)
+    equal(states(lab), ["finished"] * 4)
 
 
 def a_stopped_trial_leaves_the_others_alone(lab):
@@ -219,5 +223,6 @@ if importlib.util.find_spec("optuna") is None:
 else:
     main(variables_are_shared_and_come_back, each_trial_has_its_log_and_environment,
          a_kill_stops_a_resume_only_if_variables_changed, interrupted_subprocesses_run_again,
-         a_crash_fails_the_running_trials, races_are_named, callbacks_get_what_their_trial_left,
-         a_stopped_trial_leaves_the_others_alone, two_scripts_run_at_once)
+         a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
+         a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
+         two_scripts_run_at_once)
