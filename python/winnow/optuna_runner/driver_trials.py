@@ -4,7 +4,6 @@ until it resumes."""
 from __future__ import annotations
 
 import contextlib
-import os
 import resource
 import signal
 import socket
@@ -20,6 +19,7 @@ from winnow.optuna_runner.attempts import Appends, kill_subprocesses, reusing_di
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.state import SweepDirectory
 from winnow.optuna_runner.study_writer import StudyWriter
+from winnow.optuna_runner.syscalls import has_children
 
 if TYPE_CHECKING:
     from winnow.optuna_runner.driver import Driver
@@ -46,14 +46,6 @@ class DriverTrials:
         self.reads = ReadObserver(job.get("named", ()))
         self.started: set[int] = set()
         self.busy: set[int] = set()  # Those in threads, until they have ended.
-
-
-def _has_children() -> bool:
-    """In this process group, all of which gets the terminal's signals."""
-    with contextlib.suppress(ChildProcessError):
-        os.waitid(os.P_PGID, os.getpgrp(), os.WEXITED | os.WNOHANG | os.WNOWAIT)
-        return True
-    return False
 
 
 class DriverTrial:
@@ -128,7 +120,7 @@ class DriverTrial:
 
     def _has_subprocesses(self) -> bool:
         """A child may have been reaped just before this."""
-        return _has_children() or resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
+        return has_children() or resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
 
     def note_interrupt(self) -> None:
         """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too."""

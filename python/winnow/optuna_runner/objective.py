@@ -277,6 +277,10 @@ class Call:
     def has_raised(self) -> bool:
         return "error" in self._outcome
 
+    @property
+    def has_returned(self) -> bool:
+        return self._values is not None
+
     def _evaluate(self) -> None:
         pid = os.getpid()
         try:

@@ -25,7 +25,7 @@ from optuna.trial import TrialState
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
-from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, variables
+from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, syscalls, variables
 from winnow.optuna_runner.attempts import Appends
 from winnow.optuna_runner.driver_trials import DriverTrials, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
@@ -639,7 +639,7 @@ class OptimizeCall:
     def _call_back_in_thread(self, files: SweepDirectory, index: int, trial: Any,
                              outcome: dict[str, Any]) -> None:
         """Before `_accept`."""
-        os.close(os.open(files.path(f"{CALLED_BACK}{index}"), os.O_CREAT, 0o600))
+        syscalls.append(files.path(f"{CALLED_BACK}{index}"), b"")
         self._log(trial, outcome)
         if outcome.get("caught", True):
             self._thread_errors[index] = self._call_back(files, index, trial)

@@ -29,7 +29,7 @@ from typing import IO, Any
 
 from winnow._data_files import file_time
 from winnow._inspection import module_files
-from winnow.optuna_runner import lock
+from winnow.optuna_runner import lock, syscalls
 from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file
 
@@ -213,7 +213,7 @@ class SweepDirectory:
         self.directory = directory
         self.name = os.path.basename(directory)
         self._bytes_read = 0
-        self._timed: set[io.FileIO] = set()
+        self._timed: set[object] = set()
 
     def path(self, name: str) -> str:
         return os.path.join(self.directory, name)
@@ -304,15 +304,14 @@ class SweepDirectory:
     @contextlib.contextmanager
     def timing_callbacks(self) -> Iterator[None]:
         """Otherwise an agent would take the files that they write for those of running trials."""
-        with io.FileIO(self.path(CALLBACK_TIMES), "a") as file:
-            file.write(b"%d\n" % (1000 * file_time()))
-            self._timed.add(file)
-            try:
-                yield
-            finally:
-                self._timed.remove(file)
-                if not self._timed:  # Those of threads overlap.
-                    file.write(b"-%d\n" % (1000 * time.time()))
+        syscalls.append(self.path(CALLBACK_TIMES), b"%d\n" % (1000 * file_time()))
+        self._timed.add(call := object())
+        try:
+            yield
+        finally:
+            self._timed.remove(call)
+            if not self._timed:  # Those of threads overlap.
+                syscalls.append(self.path(CALLBACK_TIMES), b"-%d\n" % (1000 * time.time()))
 
     def add_checked_files(self, paths: Iterable[str]) -> None:
         """Leaves it to the driver to warn if concurrent trials share these outputs."""

@@ -65,7 +65,8 @@ class _ThreadTrial(DriverTrial):
     def _call_back(self, call_back: CallBack, handle_signals: Callable[[], None]) -> None:
         if self._has_subprocesses():  # Ctrl-C may have ended one before the main thread knows.
             handle_signals()
-        self._check_result()
+        if self.was_stopped or self.is_cut_short or not self._call.has_returned:
+            self._check_result()  # That lets other threads run.
         # Without the trial's environment and log.
         contextvars.Context().run(call_back, self.index, *self._call.tell())
 
