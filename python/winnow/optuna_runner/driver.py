@@ -31,7 +31,8 @@ from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refuse
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.snapshot import OBSTACLES
-from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
+from winnow.optuna_runner.state import (ADDED, EXIT_FILE, ORIGIN, Run, SweepDirectory, all_trials,
+                                        changed_files)
 from winnow.optuna_runner.study_names import StudyNames
 from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
@@ -140,6 +141,9 @@ class Driver:
                      for name in call.get(key, [])]
             if names and self.is_exact:
                 return CannotResume(f"the trials changed {quoted(names)}, which {reason}")
+        for name in self.run.unfinished_sweeps if self.is_exact else ():
+            if indexes := SweepDirectory(os.path.join(self.run.directory, name)).called_back():
+                return CannotResume(f"trial {name}/{indexes[0]} was cut short in its callbacks")
         return None
 
     def open_run(self) -> None:

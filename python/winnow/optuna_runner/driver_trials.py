@@ -122,14 +122,18 @@ class DriverTrial:
         """A child may have been reaped just before this."""
         return has_children() or resource.getrusage(resource.RUSAGE_CHILDREN) != self._reaped
 
+    def forget_ended_subprocesses(self) -> None:
+        """In the main thread, which has by then handled any Ctrl-C that killed one."""
+        self._reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
+
     def note_interrupt(self) -> None:
         """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too."""
-        self.is_cut_short = self._has_subprocesses()
+        self.is_cut_short |= self._has_subprocesses()
 
     def explain_interrupt(self) -> None:
         if self.is_cut_short:
-            notify(f"trial {self._shared.files.name}/{self.index} has used subprocesses, which "
-                   "Ctrl-C may have killed, so it stops now and runs again when you resume")
+            notify(f"trial {self._shared.files.name}/{self.index} stops now and runs again when "
+                   "you resume, because Ctrl-C may have killed subprocesses that it needs")
 
     def _check_result(self, got_signal: bool = False) -> None:
         if self.delegate.is_stopped():

@@ -321,8 +321,8 @@ class SweepDirectory:
                 file.write(names)
 
     def called_back(self) -> list[str]:
-        return [name.removeprefix(CALLED_BACK) for name in os.listdir(self.directory)
-                if name.startswith(CALLED_BACK)]
+        prefix = self.path(CALLED_BACK)
+        return [path.removeprefix(prefix) for path in glob.glob(glob.escape(prefix) + "*")]
 
     def _unhandled(self) -> list[str]:
         return [name for name in os.listdir(self.directory) if name.startswith("unhandled-")]

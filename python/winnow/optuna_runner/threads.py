@@ -82,6 +82,9 @@ class _ThreadTrial(DriverTrial):
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(self._thread),
                                                            ctypes.py_object(server.TrialStopped))
             self._thread, self.was_stopped = None, True
+
+    def kill_subprocesses(self) -> None:
+        """Only after the agent has stopped the trial, since its own process is among them."""
         with self.context.entered():
             kill_subprocesses(of_earlier_attempts=False)
 
@@ -127,6 +130,9 @@ class _Threads:
             yield trial.entry
 
     def _finish(self, trial: _ThreadTrial) -> Entries:
+        if trial.is_told and trial.delegate.is_stopped() and not self._sweep.interrupted:
+            notify(f"trial {self._shared.files.name}/{trial.index} was stopped during its "
+                   "callbacks, so only the study has its result")
         with trial.context.entered(), trial.unless_stopped():
             trial.future.result()
             self._shared.files.add_checked_files(trial.context.uses.written)
@@ -166,21 +172,32 @@ class _Threads:
                 # An exception makes joblib kill its workers, which all threads share.
                 if not trial.is_told and not multiprocessing.active_children():
                     trial.abort()
+                    trial.kill_subprocesses()
         # Callbacks cannot run again, so they may finish first.
         if any(one.is_cut_short for one in self._running) and not any(
                 one.is_told for one in self._running):
             raise KeyboardInterrupt
+
+    def _finish_callbacks(self) -> Entries:
+        """Those that have outlasted a stopped sweep may be saving the best model."""
+        for trial in [one for one in self._running if one.is_told]:
+            while not trial.future.done() and not self._sweep.interrupted:
+                concurrent.futures.wait([trial.future], ABORT_POLL_S)
+            if trial.future.done():
+                yield from self._finish(trial)
 
     def entries(self) -> Entries:
         while self._wait():
             while self._waiting:
                 self._waiting.pop().set()
             for trial in list(self._running):
+                trial.forget_ended_subprocesses()
                 if trial.future.done() and (trial.is_told or not trial.is_cut_short):
                     yield from self._finish(trial)
             self._check_stops()
             if wait([self._listener], 0) and (new := server.accept(self._listener, self._sweep.id)):
                 yield from self._start(_ThreadTrial(self._shared, new))
+        yield from self._finish_callbacks()
 
     def close(self) -> None:
         """Trials that are still running do so again when the sweep is resumed."""
@@ -191,6 +208,7 @@ class _Threads:
             self._sweep.stop_trials()
             # The trial would count as failed if its own process ended first.
             self._sweep.wait_for(trial.delegate.connection.fileno())
+            trial.kill_subprocesses()
         if concurrent.futures.wait([one.future for one in self._running], GRACE_S).not_done:
             notify("a stopped trial's thread is still in native code; the script waits for it "
                    "before it exits, unless you press Ctrl-C")

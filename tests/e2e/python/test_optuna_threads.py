@@ -201,6 +201,18 @@ def a_stopped_trial_leaves_the_others_alone(lab):
         equal(states(lab), ["cancelled", "finished", "finished"])
 
 
+def callbacks_outlast_a_stopped_sweep(lab):
+    write(lab, f"""
+        import subprocess
+        def record(study, trial):
+            subprocess.run([{WINNOW!r}, "stop", "last"], capture_output=True, check=True)
+            for _ in range(20): time.sleep(0.1)
+            print("saved")
+        optuna.create_study().optimize(lambda trial: 0, 1, n_jobs=2, callbacks=[record])
+    """)
+    equal(tune(lab)[1], "saved\n")
+
+
 def two_scripts_run_at_once(lab):
     write(lab, """
         def objective(trial):
@@ -225,4 +237,4 @@ else:
          a_kill_stops_a_resume_only_if_variables_changed, interrupted_subprocesses_run_again,
          a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
-         two_scripts_run_at_once)
+         callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once)
