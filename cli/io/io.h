@@ -68,6 +68,7 @@
     X(CONTINUE, "continue", 0, NULL, "continue the sweep of this name without asking") \
     X(NEW, "new", 0, NULL, "start a new sweep even if one with this name exists")      \
     X(STUDY_ONLY, "study-only", 0, NULL, "resume only the study, not the script")      \
+    X(THREADS, "threads", 0, NULL, "always overlap the trials of n_jobs")              \
     X(AGAIN, "again", 0, "STEP",                                                       \
       "run a workflow's step even if it is unchanged (repeatable)")                    \
     X(REUSE, "reuse", 0, "STEP",                                                       \

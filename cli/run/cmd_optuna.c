@@ -76,7 +76,7 @@ parse_options(const struct opts *raw, int *count, struct opts *out, struct err *
     struct verb verb = *run;
     verb.name = "optuna";
     verb.args_min = 0;
-    verb.options = OPTS(RUN_OPTIONS, OPT_STUDY_ONLY);
+    verb.options = OPTS(RUN_OPTIONS, OPT_STUDY_ONLY, OPT_THREADS);
     *count = count_option_words(run, raw->raw_argc, raw->raw_argv);
     if (*count < raw->raw_argc && strcmp(raw->raw_argv[*count], "--") == 0) {
         *count = skip_submit_words(raw->raw_argc, raw->raw_argv, *count + 1);
@@ -109,6 +109,9 @@ static int exec_runner(const struct start *start, const char *role)
     start_add_options(opts, OPTS(START_OPTIONS), &words);
     if (opt_given(opts, OPT_STUDY_ONLY)) {
         vec_push(&words, mem_strdup("--study-only"));
+    }
+    if (opt_given(opts, OPT_THREADS)) {
+        vec_push(&words, mem_strdup("--threads"));
     }
     for (size_t i = 0; i < opts->args_len; i++) {
         vec_push(&words, mem_printf("--submit=%s", opts->args[i]));
@@ -227,7 +230,9 @@ const struct verb cli_optuna = {
                "output. If the script is interrupted or killed, the same command resumes it\n"
                "exactly, or stops and says why.\n\n"
                "OPTIONS are those of `winnow run`, and must precede SCRIPT:\n\n"
-               "  --slots N              run N trials at a time, in worker processes\n"
+               "  --slots N              run N trials at a time, in worker processes if N > 1\n"
+               "  --threads              run the script's n_jobs trials at once, even if they use\n"
+               "                         variables that other trials change\n"
                "  --pool KIND            run the trials in batch jobs, such as slurm\n"
                "  --set KEY=VALUE        set a key of the sweep or the pool (repeatable), such as\n"
                "                         run.resources.gpus=1 or search.sampler=gp\n"

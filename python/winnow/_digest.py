@@ -111,7 +111,7 @@ def _table_content(table: Any) -> list[Any]:
              for kind in sorted(set(kinds))]]
 
 
-def _is_service(value: Any) -> bool:
+def is_service(value: Any) -> bool:
     kind = type(value)
     return (str(kind.__module__).partition(".")[0] in _SERVICES
             # It is built, and frees its data, when it is first used.
@@ -237,7 +237,7 @@ class Digester:
             return self._items([value.name, value.value])
         if kind.__module__ == "itertools":  # pickling these is deprecated
             return repr(value) if kind is itertools.count else ""
-        if _is_service(value) or (is_users and "logging" in _packages(kind)):
+        if is_service(value) or (is_users and "logging" in _packages(kind)):
             return ""
         if issubclass(kind, os.PathLike):
             return self._describe(os.fspath(value))

@@ -16,7 +16,8 @@ at `optimize`. Optuna is imported only when the script imports it.
 | resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
 | local, server, workers | Delegated trials |
 | driver_trials, supervisor | Trials in the driver |
-| threads, thread_context, races, syscalls | Those of `n_jobs` |
+| threads, thread_context, syscalls | Those of `n_jobs` |
+| conflicts, shared_variables, code_positions | Whether they may overlap, and what they are using |
 | objective, storages, agent | Any trial |
 | separate, history, replay | Trials outside the driver |
 """

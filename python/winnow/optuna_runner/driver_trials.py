@@ -45,7 +45,6 @@ class DriverTrials:
         self.codec = codec.Codec(arguments["func"])
         self.reads = ReadObserver(job.get("named", ()))
         self.started: set[int] = set()
-        self.busy: set[int] = set()  # Those in threads, until they have ended.
 
 
 class DriverTrial:

@@ -156,8 +156,8 @@ _running: dict[int, _ConnectedTrial] = {}
 _telling = threading.Lock()  # `warnings.warn` is replaced meanwhile.
 
 
-def running_trials() -> list[Any]:
-    return [one.trial for one in list(_running.values())]
+def is_running() -> bool:
+    return bool(_running)
 
 
 @functools.cache
@@ -270,6 +270,8 @@ class Call:
         self._outcome: dict[str, Any] = {"message": ""}
         self._values = self._state = None
         self.is_told = False
+        self.number: int = self._trial.number
+        self.thread: int | None = None  # Once the objective has been called.
         if str(self._trial.number) != agent.environment()["WINNOW_TRIAL"]:
             agent.log("tag", sweep_file.NUMBER_TAG, str(self._trial.number))
 
@@ -282,7 +284,7 @@ class Call:
         return self._values is not None
 
     def _evaluate(self) -> None:
-        pid = os.getpid()
+        pid, self.thread = os.getpid(), threading.get_ident()
         try:
             self._values = self._arguments["func"](self._trial)
         except optuna.TrialPruned as pruned:

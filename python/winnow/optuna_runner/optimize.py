@@ -12,6 +12,7 @@ import math
 import os
 import pickle
 import shutil
+import socket
 import subprocess
 import sys
 import time
@@ -27,7 +28,8 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, syscalls, variables
 from winnow.optuna_runner.attempts import Appends
-from winnow.optuna_runner.driver_trials import DriverTrials, in_sequence
+from winnow.optuna_runner.conflicts import Conflicts, readable
+from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
@@ -53,6 +55,11 @@ def _compile_package() -> None:
     """Otherwise each run and each separate trial would compile winnow's own code again."""
     if sys.dont_write_bytecode and os.access(PACKAGE_DIR, os.W_OK):
         compileall.compile_dir(os.path.dirname(PACKAGE_DIR), quiet=2)
+
+
+def _limit_trials(sweep: SweepDriver, count: int | str) -> None:
+    with contextlib.suppress(WinnowError):  # It has been stopped.
+        sweep.query("edit", f"--set=run.parallel={count}")
 
 
 @dataclasses.dataclass
@@ -89,7 +96,7 @@ class OptimizeCall:
         self._started = time.monotonic()
         self._progress: Any = None
         self._process: SweepDriver | None = None
-        self._local: DriverTrials | None = None
+        self._conflicts: Conflicts | None = None
         self._latest: _Sweep | None = None
         self._attrs = self._codec.pack_study(study)
         self._attrs_changed = False
@@ -99,7 +106,7 @@ class OptimizeCall:
         self._quickly_saved: int | None = None  # The count, if the snapshot may lack variables.
 
     def is_in_objective(self) -> bool:
-        return bool(objective.running_trials())
+        return objective.is_running()
 
     def owns(self, study: Any) -> bool:
         """Elsewhere than in the driver, a trial has a storage of its own."""
@@ -125,6 +132,10 @@ class OptimizeCall:
     def _choose_place(self) -> None:
         self._place = choose_place(self._driver)
         self._keeps_generators = self._place is Place.DRIVER
+        if self._place is Place.DRIVER and not self._is_sequential and (
+                not self._options.forces_threads and (names := self._call.known_conflicts())):
+            self._explain_conflicts(names)
+            self._is_sequential = True
         requests_gpus = any(key.startswith("run.resources") for key in self._options.settings)
         if self._options.pool is None and self._place is not Place.DRIVER and (
                 not requests_gpus and os.path.exists("/dev/nvidia0")):
@@ -183,8 +194,9 @@ class OptimizeCall:
         on without them, because a finished trial cannot run again."""
         if (sweep := self._latest) is None:
             return
-        self._call.note_interrupt({**self._state(), "aborted": {
-            index: self._codec.pack_trial(one) for index, one in sweep.writer.running().items()}})
+        aborted = {index: self._codec.pack_trial(one)
+                   for index, one in sweep.writer.running().items()}
+        self._call.note_interrupt({**self._state(), "aborted": aborted}, self._in_use)
         self._driver.on_abandon = sweep.writer.fail_running
         if self._is_in_memory:
             sweep.writer.fail_running()
@@ -225,13 +237,15 @@ class OptimizeCall:
         error = self.error and (self._codec.pack(self.error), str(self.error.__cause__ or ""))
         return {
             "count": self._count, "stop": self._study._stop_flag, "error": error,
-            "in_use": self._call.objective_variables if self._local and self._local.busy else (),
             "deferred": list(map(self._codec.pack_trial, self._deferred)),
             "generators": seeds.get_state() if self._keeps_generators else None}
 
+    def _in_use(self) -> set[str]:
+        return self._conflicts.in_use() if self._conflicts else set()
+
     def _save(self, is_last: bool) -> None:
         with uninterrupted() if is_last else contextlib.nullcontext():
-            self._call.save(self._state(), is_last)
+            self._call.save(self._state(), is_last, self._in_use)
         self._quickly_saved = None if is_last else self._count
 
     @contextlib.contextmanager
@@ -385,9 +399,8 @@ class OptimizeCall:
             self._choose_place()
             if not sweep.job.get("delegates"):
                 self._place, self._keeps_generators = Place.REPLAY, False
-            local = self._local = DriverTrials(self._driver, self._study, self._arguments,
-                                               sweep.job, files, sweep.writer, sweep.seen,
-                                               self._started)
+            local = DriverTrials(self._driver, self._study, self._arguments, sweep.job, files,
+                                 sweep.writer, sweep.seen, self._started)
             with self._completing_snapshot(local, sweep):
                 self._check_end(self._launch(sweep, local), files.name)
         sweep.writer.fail_running()
@@ -413,6 +426,28 @@ class OptimizeCall:
         else:  # Not in the stored job, because `confirm` and `reproduce` must not prune.
             sweep.job["uses_script_pruner"] = True
 
+    def _explain_conflicts(self, names: list[str]) -> None:
+        self._driver.warn_once(f"conflicts {readable(names)}", (
+            f"trials use {readable(names)} while it changes, so they run one at a time despite "
+            "n_jobs. That keeps their results apart and lets them resume after a kill; --threads "
+            "runs them at once, as under Optuna"))
+
+    def _note_conflicts(self, names: list[str]) -> None:
+        self._record["conflicts"] = names
+        self._run.save()
+        if self._process is not None and self._remaining() != 0:
+            self._explain_conflicts(names)
+            _limit_trials(self._process, 1)
+
+    def _in_threads(self, local: DriverTrials, listener: socket.socket,
+                    process: SweepDriver) -> Entries:
+        self._conflicts = self._conflicts or Conflicts(
+            self._study, self._arguments["func"], self._call.objective_uses, self._call.snapshot,
+            None if self._options.forces_threads else self._note_conflicts)
+        call_back = functools.partial(self._call_back_in_thread, local.files)
+        return in_threads(local, listener, process, self._conflicts,
+                          call_back if self._callbacks else None)
+
     def _launch(self, sweep: _Sweep, local: DriverTrials) -> SweepDriver:
         files = sweep.files
         self._choose_pruner(sweep)
@@ -424,14 +459,17 @@ class OptimizeCall:
                 listener = stack.enter_context(server.listening(files))
             process = self._process = stack.enter_context(self._start(files))
             self._is_stopping = False
+            if self._record.get("conflicts") and not self._is_sequential:  # with other options
+                n_jobs = self._arguments["n_jobs"]
+                _limit_trials(process, self._options.settings.get("run.parallel")
+                              or (n_jobs if n_jobs > 1 else "all"))
             self._stop_if_over(process, files)
             if self._place is Place.WORKERS:
                 forked = ForkedTrials(self._driver, self._study, self._arguments, sweep.job, files)
                 stack.enter_context(forked.serving(listener, process))
             elif self._place is Place.DRIVER:
-                call_back = functools.partial(self._call_back_in_thread, files)
-                entries = in_sequence(local, listener, process) if self._is_sequential else (
-                    in_threads(local, listener, process, call_back if self._callbacks else None))
+                run = in_sequence if self._is_sequential else self._in_threads
+                entries = run(local, listener, process)
                 for entry in stack.enter_context(contextlib.closing(entries)):
                     self._accept(entry, sweep)
                     self._stop_if_over(process, files)
@@ -596,7 +634,6 @@ class OptimizeCall:
         self._driver.inputs[files.name].add_trial(self._record.get("data", {}), result)
         if not self._is_sequential:
             self._warnings.check_shared_files(result, reference)
-            self._warnings.check_shared_variables(reference)
         if sweep.job.get("is_constrained") is False and sweep_file.worst_constraint(trial):
             self._warnings.warn("constraint", ["set_constraint"], reference)
         if was_called_back:

@@ -20,7 +20,7 @@ from winnow._unused_members import UnusedMembers
 from winnow.optuna_runner import links, sweep_file, timestamps, variables
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify, quoted
-from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
+from winnow.optuna_runner.snapshot import InUse, Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
 
 if TYPE_CHECKING:
@@ -65,20 +65,23 @@ class CallRecord:
         function = self._arguments["func"]
         self._used = variables.dependencies(function, *self._callbacks)
         self.signature = variables.call_signature(self._study, function)
-        own = variables.dependencies(function)
-        self.objective_variables = {*own.values, *own.locations}
-        self._unused = UnusedMembers(function, own, is_user_file)
+        # With the snapshot's names, which restoring it may change.
+        self.objective_uses = variables.dependencies(function)
+        self._unused = UnusedMembers(function, self.objective_uses, is_user_file)
         self._stamps = timestamps.find(self._driver.started, {**variables.callers_locations(),
                                                               **self._used.locations})
-        self._snapshot = Snapshot(self._used, self._study)
+        self.snapshot = Snapshot(self._used, self._study)
 
     @property
     def words(self) -> set[str]:
         return self._used.words
 
-    def changed_values(self) -> dict[str, Any]:
-        """Of the objective's variables, as of the last snapshot."""
-        return self._snapshot.changed_values(self.objective_variables)
+    def known_conflicts(self) -> list[str]:
+        """The variables that kept the same code's trials from overlapping earlier in this run."""
+        return [name for call in self._run.record["calls"]
+                if call.get("code") == self.stored.get("code")
+                and call["inputs"].get("objective") == self.signature["inputs"]["objective"]
+                for name in call.get("conflicts", [])]
 
     def _identity(self) -> dict[str, Any]:
         """With what a sweep takes from the study, and keeps when it is resumed."""
@@ -222,7 +225,7 @@ class CallRecord:
             links.check_moved({**named, **earlier.get("links", {})}, modified_time(path) or 0,
                               self._driver.resumed_files.started,
                               [*self._used.strings(), *_input_texts(earlier)])
-        self._snapshot.restore(path, progress["variables"])
+        self.snapshot.restore(path, progress["variables"])
 
     def _match(self) -> dict[str, Any] | None:
         driver, calls = self._driver, self._run.record["calls"]
@@ -280,18 +283,19 @@ class CallRecord:
                 if (modified_time(path) or 0) >= self.stored["start"]]
             self._run.save()
 
-    def save(self, progress: dict[str, Any], is_last: bool) -> None:
+    def save(self, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
         self._driver.open_files.flush()
         self._driver.resumed_files.note_writes()
-        lost = self._snapshot.save(self._snapshot_path(self.stored), progress, is_last)
+        lost = self.snapshot.save(self._snapshot_path(self.stored), progress, is_last, in_use)
         if any(names != self.stored.get(key, []) for key, names in lost.items()):
             self.stored.update(lost)
             self._run.save()
 
-    def note_interrupt(self, progress: dict[str, Any]) -> None:
+    def note_interrupt(self, progress: dict[str, Any], in_use: InUse) -> None:
         self.stored["interrupted"] = True
         if progress["aborted"]:
-            self._snapshot.save(self._snapshot_path(self.stored) + _ABORTED, progress, is_last=True)
+            self.snapshot.save(self._snapshot_path(self.stored) + _ABORTED, progress,
+                               is_last=True, in_use=in_use)
             self.stored["aborted"] = True
 
     def repeat_interrupt(self) -> None:

@@ -9,13 +9,14 @@ pickles share their memo, so that an object in two variables stays one object.
 from __future__ import annotations
 
 import collections
+import contextlib
 import itertools
 import math
 import os
 import pickle
 import time
 import types
-from collections.abc import Container
+from collections.abc import Callable, Iterator
 from typing import Any, BinaryIO
 
 from winnow._dependencies import MISSING, Dependencies, Location
@@ -33,6 +34,9 @@ UNPICKLABLE = "cannot be pickled"
 IN_USE = "threads were still using when they were cut short"
 # Why a variable cannot be saved, by the key under which a call's record lists such variables.
 OBSTACLES = {"unpicklable": UNPICKLABLE, "in_use": IN_USE}
+
+# Returns the variables that trials without a result may have changed.
+InUse = Callable[[], set[str]]
 
 _CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
 
@@ -58,15 +62,16 @@ def _overwrite(target: Any, source: Any) -> None:
             object.__setattr__(target, name, value)
 
 
-def _outline(value: Any) -> list[int]:
+def outline(value: Any) -> tuple[list[int], list[int]]:
     """The ids and lengths in nested collections. They show most changes without reading data."""
     items, lengths = [value], []
-    for one in items:
-        if issubclass(type(one), (dict, list, set, collections.deque)):
-            lengths.append(len(one))
-            items += itertools.islice(one.values() if isinstance(one, dict) else one,
-                                      OUTLINE_ITEMS_MAX - len(items))
-    return [*map(id, items), *lengths]
+    with contextlib.suppress(Exception):  # from the user's subclasses
+        for one in items:
+            if issubclass(type(one), (dict, list, set, collections.deque)):
+                lengths.append(len(one))
+                items += itertools.islice(one.values() if isinstance(one, dict) else one,
+                                          OUTLINE_ITEMS_MAX - len(items))
+    return list(map(id, items)), lengths
 
 
 class _Variable:
@@ -77,7 +82,7 @@ class _Variable:
         self.initial = used.owners.get(name, used.values.get(name, MISSING))
         self.digest = self.digest_of(self.initial)
         self.has_changed = False
-        self._outline: list[int] = []
+        self._outline = outline(None)
         self.cost_s = self.visited_at = 0.0
 
     def digest_of(self, value: Any) -> str:
@@ -91,10 +96,17 @@ class _Variable:
         if self.cost_s <= max(SAVE_S_MAX if self.has_changed else CHECK_S_MAX,
                               TIME_SHARE_MAX * (time.monotonic() - self.visited_at)):
             return True
-        return not self.has_changed and guarded(_outline, self.get(), default=[]) != self._outline
+        return not self.has_changed and outline(self.get()) != self._outline
+
+    @contextlib.contextmanager
+    def timed(self) -> Iterator[None]:
+        start = time.monotonic()
+        yield
+        self.visited_at = time.monotonic()
+        self.cost_s += self.visited_at - start
 
     def check(self) -> None:
-        self._outline = guarded(_outline, self.get(), default=[])
+        self._outline = outline(self.get())
         self.has_changed = self.has_changed or self.get() is not self.initial or (
             not issubclass(type(self.initial), _CONSTANTS)
             and self.digest_of(self.initial) != self.digest)
@@ -142,9 +154,8 @@ class Snapshot:
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
 
-    def changed_values(self, names: Container[str]) -> dict[str, Any]:
-        return {name: one.get() for name, one in self._variables.items()
-                if one.has_changed and name in names}
+    def changed_names(self) -> set[str]:
+        return {name for name, one in self._variables.items() if one.has_changed}
 
     def _write(self, variable: _Variable, pickler: _Pickler) -> tuple[str, bool]:
         value = variable.get()
@@ -153,30 +164,26 @@ class Snapshot:
         pickler.dump(value)
         return variable.digest, is_in_place
 
-    def _write_changed(self, file: BinaryIO, is_last: bool,
-                       in_use: Container[str]) -> dict[str, Any]:
+    def _write_changed(self, file: BinaryIO, is_last: bool, in_use: InUse) -> dict[str, Any]:
         """A variable that takes long is visited only now and then, and in the last snapshot."""
-        saved: dict[str, Any] = {}
-        pickler = _Pickler(file, self._names)
-        for name, variable in self._variables.items():
-            if is_last or variable.is_due():
-                start = time.monotonic()
+        due = {name: one for name, one in self._variables.items() if is_last or one.is_due()}
+        for variable in due.values():
+            variable.cost_s = 0.0
+            with variable.timed():
                 variable.check()
-                if variable.has_changed and name in in_use:
-                    saved[name] = IN_USE
-                elif variable.has_changed:
+        saved: dict[str, Any] = {name: "is too large to be saved after every trial"
+                                 for name, one in self._variables.items() if one.has_changed}
+        pickler, busy = _Pickler(file, self._names), in_use()
+        for name, variable in due.items():
+            if variable.has_changed and name not in busy:
+                with variable.timed():
                     saved[name] = guarded(self._write, variable, pickler, default=UNPICKLABLE)
-                variable.visited_at = time.monotonic()
-                variable.cost_s = variable.visited_at - start
-            elif variable.has_changed:
-                saved[name] = "is too large to be saved after every trial"
-        return saved
+        # Threads have run on meanwhile.
+        return {**saved, **dict.fromkeys(busy | in_use(), IN_USE)}
 
-    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> dict[str, list[str]]:
-        """Returns the changed variables for each of OBSTACLES. `progress["in_use"]` names those
-        that running trials may be changing."""
-        progress = dict(progress)
-        in_use = progress.pop("in_use")
+    def save(self, path: str, progress: dict[str, Any], is_last: bool,
+             in_use: InUse) -> dict[str, list[str]]:
+        """Returns the changed variables for each of OBSTACLES."""
         with open(path + ".new", "wb") as file:
             # Before any trial, a check would only put off the one after the first.
             is_due = is_last or progress["count"]

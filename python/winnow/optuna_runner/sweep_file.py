@@ -95,6 +95,7 @@ class Options:
         self.pool = given.get("--pool")
         self.shares_directory = self.pool not in ("ssh", "kubernetes")
         self.study_only = "--study-only" in given
+        self.forces_threads = "--threads" in given
         self._limits = {given.get("--slots"), self.settings.get("run.parallel")} - {None}
         has_resources = bool(given.keys() & {"--cpus", "--gpus"}) or any(
             key.startswith("run.resources") for key in self.settings)
@@ -107,11 +108,15 @@ class Options:
         if "run.resources.gpus" in self.settings:
             separating.append("--set run.resources.gpus")
         self.uses_driver = not separating and self.is_sequential(n_jobs=1)
+        if self.forces_threads and not (self.is_default and self.uses_driver):
+            raise Refused("--threads runs the script's n_jobs trials in its own process, so it "
+                          "does not go with options such as --slots, --pool or resources")
         # For messages: the options with which trials run in the script's process.
         self.for_driver = "--slots 1"
         if separating:
             self.for_driver += " without " + " and ".join(separating)
-        self.run_words = [word for word in words if word not in ("--new", "--study-only")
+        self.run_words = [word for word in words
+                          if word not in ("--new", "--study-only", "--threads")
                           and not word.startswith(("--home=", "--set=budget.trials=", "--submit="))]
         self.run_words += ["--", *(word.removeprefix("--submit=") for word in words
                                    if word.startswith("--submit="))]

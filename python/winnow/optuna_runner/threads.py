@@ -22,6 +22,7 @@ from typing import Any
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, server
 from winnow.optuna_runner.attempts import kill_subprocesses
+from winnow.optuna_runner.conflicts import Conflicts, TrialProfile
 from winnow.optuna_runner.driver_trials import DriverTrial, DriverTrials, Entries, on_interrupt
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.separate import FILES_MAX
@@ -42,6 +43,7 @@ def thread_count(n_jobs: int) -> int:
 
 class _ThreadTrial(DriverTrial):
     future: concurrent.futures.Future[None]
+    profile: TrialProfile
 
     def __init__(self, shared: DriverTrials, delegate: server.DelegatedTrial) -> None:
         super().__init__(shared, delegate)
@@ -49,6 +51,10 @@ class _ThreadTrial(DriverTrial):
         self.was_stopped = False
         self._thread: int | None = None
         self._lock = threading.Lock()
+
+    def begin_among(self, conflicts: Conflicts) -> None:
+        self.begin(is_alone=not conflicts.allows_overlap)
+        self.profile = conflicts.begin(self._call)
 
     @contextlib.contextmanager
     def _stoppable(self) -> Iterator[None]:
@@ -95,13 +101,15 @@ class _ThreadTrial(DriverTrial):
 
 class _Threads:
     def __init__(self, shared: DriverTrials, listener: socket.socket, sweep: SweepDriver,
-                 call_back: CallBack | None) -> None:
+                 conflicts: Conflicts, call_back: CallBack | None) -> None:
+        self._conflicts = conflicts
         self._call_back = call_back
         self._shared = shared
         self._listener = listener
         self._sweep = sweep
         self._pool = concurrent.futures.ThreadPoolExecutor(thread_count(shared.arguments["n_jobs"]))
         self._running: list[_ThreadTrial] = []
+        self._queued: list[server.DelegatedTrial] = []
         self._waiting: list[threading.Event] = []
         self._alarm, self._waker = socket.socketpair()
 
@@ -117,8 +125,7 @@ class _Threads:
     def _start(self, trial: _ThreadTrial) -> Entries:
         with trial.context.entered(), trial.unless_stopped():
             if (status := trial.skip()) is None:
-                trial.begin(is_alone=False)
-                self._shared.busy.add(trial.index)
+                trial.begin_among(self._conflicts)
                 trial.future = self._pool.submit(trial.run_in_thread, self._call_back,
                                                  self._handle_signals)
                 trial.future.add_done_callback(self._wake)
@@ -137,23 +144,39 @@ class _Threads:
             trial.future.result()
             self._shared.files.add_checked_files(trial.context.uses.written)
             read_back = sorted(trial.context.uses.read_back)[:FILES_MAX]
-            status = trial.finish(read_back=read_back)
+            status = trial.finish(read_back=read_back if trial.profile.has_overlapped else [])
             trial.context.close()  # The log may lack an unfinished line.
             trial.delegate.send_status(status)
         self._running.remove(trial)
         # Otherwise it runs again, so no snapshot may have its changes.
         if trial.entry["result"] or not self._sweep.interrupted:
-            self._shared.busy.discard(trial.index)
+            self._conflicts.running.remove(trial.profile)
         trial.close()
         agent.flush_output()
         if trial.entry["result"]:
             yield trial.entry
+            self._conflicts.assess(trial.profile)
+
+    def _start_queued(self) -> Entries:
+        while wait([self._listener], 0):
+            self._queued += filter(None, [server.accept(self._listener, self._sweep.id)])
+        self._queued.sort(key=lambda one: int(one.environment["WINNOW_TRIAL"]))
+        if self._queued and self._sweep.interrupted:  # Ctrl-C waits only for those that have begun.
+            if not self._running:
+                raise KeyboardInterrupt
+            return
+        while self._queued and (self._conflicts.allows_overlap or not self._running):
+            if (delegate := self._queued.pop(0)).is_stopped():
+                delegate.connection.close()
+            else:
+                yield from self._start(_ThreadTrial(self._shared, delegate))
 
     def _wait(self) -> bool:
         """False once the sweep has ended."""
         connections = [one.delegate.connection for one in self._running if not one.was_stopped]
         is_running = self._sweep.wait_for(
-            *(one.fileno() for one in (self._listener, self._alarm, *connections)))
+            *(one.fileno() for one in (self._listener, self._alarm, *connections)),
+            on_poll=self._conflicts.sample)
         if wait([self._alarm], 0):
             self._alarm.recv(1)
         return is_running
@@ -195,19 +218,24 @@ class _Threads:
                 if trial.future.done() and (trial.is_told or not trial.is_cut_short):
                     yield from self._finish(trial)
             self._check_stops()
-            if wait([self._listener], 0) and (new := server.accept(self._listener, self._sweep.id)):
-                yield from self._start(_ThreadTrial(self._shared, new))
+            yield from self._start_queued()
         yield from self._finish_callbacks()
+
+    def _wait_for_stop(self, delegate: server.DelegatedTrial) -> None:
+        """The trial would count as failed if its own process ended first."""
+        self._sweep.stop_trials()
+        self._sweep.wait_for(delegate.connection.fileno())
 
     def close(self) -> None:
         """Trials that are still running do so again when the sweep is resumed."""
         for trial in self._running:
             trial.explain_interrupt()
             trial.abort()
+        for delegate in self._queued:
+            self._wait_for_stop(delegate)
+            delegate.connection.close()
         for trial in self._running:
-            self._sweep.stop_trials()
-            # The trial would count as failed if its own process ended first.
-            self._sweep.wait_for(trial.delegate.connection.fileno())
+            self._wait_for_stop(trial.delegate)
             trial.kill_subprocesses()
         if concurrent.futures.wait([one.future for one in self._running], GRACE_S).not_done:
             notify("a stopped trial's thread is still in native code; the script waits for it "
@@ -215,14 +243,15 @@ class _Threads:
         for trial in self._running:
             if trial.future.done():
                 trial.close()
-        self._shared.busy &= {one.index for one in self._running if not one.future.done()}
+        self._conflicts.running &= {one.profile for one in self._running if not one.future.done()}
+        self._conflicts.warn_of_races()
         self._pool.shutdown(wait=not self._running)
         self._alarm.close()
         self._waker.close()
 
 
 def in_threads(shared: DriverTrials, listener: socket.socket, sweep: SweepDriver,
-               call_back: CallBack | None) -> Entries:
-    with contextlib.closing(_Threads(shared, listener, sweep, call_back)) as threads:
+               conflicts: Conflicts, call_back: CallBack | None) -> Entries:
+    with contextlib.closing(_Threads(shared, listener, sweep, conflicts, call_back)) as threads:
         with on_interrupt(sweep, threads.note_interrupt):
             yield from threads.entries()

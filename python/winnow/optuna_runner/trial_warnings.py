@@ -9,7 +9,6 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING, Any
 
 from winnow.optuna_runner import variables
-from winnow.optuna_runner.races import RaceCheck
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import QUOTED_MAX, notify, quoted
 
@@ -34,9 +33,6 @@ _TEXTS = {
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
                "not see that. Use --new {for_driver} with an empty study, or return numbers with "
                "trial.set_user_attr and models in a file for each trial",
-    "race": "{} had the parameters of another running trial when trial {} ended. The threads of "
-            "n_jobs share variables, as under Optuna, so they may get each other's results. Use "
-            "local variables, or pass --slots N for separate processes",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "
@@ -61,7 +57,6 @@ class TrialWarnings:
         self._call = call
         self._started = time.monotonic()
         self._checking_s = 0.0
-        self._races = RaceCheck(study)
         self._used_files: dict[str, set[str]] = {"shared": set(), "overwritten": set()}
 
     def warn(self, kind: str, names: list[str], reference: str) -> None:
@@ -100,9 +95,6 @@ class TrialWarnings:
             self.warn(kind, [os.path.relpath(path) for path in paths
                              if path in used and path not in known], reference)
             used.update(paths)
-
-    def check_shared_variables(self, reference: str) -> None:
-        self.warn("race", self._races.check(self._call.changed_values()), reference)
 
     def _digests(self) -> dict[str, str]:
         start = time.monotonic()

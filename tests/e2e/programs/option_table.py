@@ -489,6 +489,8 @@ MAINTENANCE = [
     TestedIn("optuna [--set]", "peers/optuna_runner.py:refusals"),
     TestedIn("optuna [--slots]", "peers/optuna_runner.py:stopping"),
     TestedIn("optuna [--study-only]", "e2e/python/test_optuna_resume.py:edits_stop_it"),
+    TestedIn("optuna [--threads]",
+             "e2e/python/test_optuna_threads.py:forced_threads_stop_after_a_kill"),
     Error("log param a 1 [--step 1]", "--step is for metrics only"),
     Error("log param a 1 [--as b]", "--as is for artifacts only"),
 ]

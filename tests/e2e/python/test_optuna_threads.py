@@ -63,29 +63,77 @@ def each_trial_has_its_log_and_environment(lab):
            for row in lab.json("trials", "last", "--all-metrics")], [(0, True), (1, True)])
 
 
-def a_kill_stops_a_resume_only_if_variables_changed(lab):
-    script = """
-        seen = []
-        def objective(trial):
-            %s
-            os.mkdir(f"trial-{trial.number}")
-            if trial.number == 0: wait_until(lambda: os.path.exists("trial-3"))
-            if trial.number == 2: interrupt("kill", 9)
-            time.sleep(0.3)
-            return trial.number
-        study, handled = optuna.create_study(), []
-        study.optimize(objective, n_trials=4, n_jobs=2,
+def a_kill_keeps_caches_and_results(lab):
+    check_exact(lab, """
+        data, results = None, []
+        class Tuner:
+            def objective(self, trial):
+                global data
+                if data is None:
+                    data = [1, 2]
+                os.mkdir(f"trial-{trial.number}")
+                if trial.number == 3: wait_until(lambda: os.path.exists("trial-6"))
+                if trial.number == 5: interrupt("kill", 9)
+                time.sleep(0.2)
+                results.append(trial.number * data[1])
+                self.best = max(results)
+                return trial.number
+        study, tuner, handled = optuna.create_study(), Tuner(), []
+        study.optimize(tuner.objective, n_trials=7, n_jobs=2,
                        callbacks=[lambda _, trial: handled.append(trial.value)])
-        print(sorted(handled), states(study))
-    """
-    check_exact(lab, script % "pass", interruptions=1)
-    for name in "kill", *(f"work/trial-{number}" for number in range(4)):
-        os.rmdir(lab.path(name))
-    write(lab, script % "seen.append(trial.number)")
-    tune(lab, status=-9)
-    check_stop(lab, "'seen'")
-    tune(lab, "--study-only")
-    equal(states(lab), ["finished"] * 4)
+        print(sorted(handled), sorted(results), tuner.best, states(study))
+    """, interruptions=1)
+
+
+def early_changes_resume_in_sequence(lab):
+    check_exact(lab, """
+        started = []
+        def objective(trial):
+            started.append(trial.number)
+            time.sleep(0.3)
+            if trial.number == 8: interrupt("kill", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=10, n_jobs=2)
+        print(sorted(started))
+    """, interruptions=1)
+
+
+def forced_threads_stop_after_a_kill(lab):
+    write(lab, """
+        def objective(trial):
+            global rate
+            rate = trial.number
+            note(f"trial-{trial.number}", 1)
+            time.sleep(0.3)
+            if trial.number == 1: interrupt("once")
+            if trial.number == 2: wait_until(lambda: os.path.exists("trial-5"))
+            if trial.number == 4: interrupt("kill", 9)
+            return rate
+        optuna.create_study().optimize(objective, n_trials=6, n_jobs=2)
+    """)
+    assert "one at a time despite n_jobs" in tune(lab, status=130)[2]
+    assert "--threads" in tune(lab, "--threads", "--slots=2", status=2)[2]
+    tune(lab, "--threads", status=-9)
+    check_stop(lab, "'rate")
+    tune(lab, "--threads", "--study-only")
+    equal(states(lab), ["finished"] * 6)
+
+
+def shared_parameters_give_right_values(lab):
+    check_exact(lab, """
+        settings = {}
+        def objective(trial):
+            settings["rate"] = trial.suggest_float("x", 0, 1)
+            time.sleep(0.2)
+            interrupt("once")
+            return settings["rate"]
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=6, n_jobs=3)
+        if os.path.exists("../once"):
+            assert all(one.value == one.params["x"] for one in study.trials)
+        print(states(study))
+    """, interruptions=1)
+    equal(states(lab), ["finished"] * 6)
 
 
 def interrupted_subprocesses_run_again(lab):
@@ -126,24 +174,26 @@ def a_crash_fails_the_running_trials(lab):
 
 def races_are_named(lab):
     write(lab, """
-        settings, best = {}, None
+        import operator
+        settings, best = {"rate": 0}, None
         def objective(trial):
             global best
-            wait_until(lambda: not trial.number or os.path.exists(f"set-{trial.number - 1}"))
-            settings["rate"] = x = trial.suggest_float("x", 0, 1)
-            note(f"set-{trial.number}", 1)
-            wait_until(lambda: trial.number == 8 or os.path.exists(f"set-{trial.number + 1}"))
+            x = trial.suggest_float("x", 0, 1)
+            operator.setitem(settings, "rate", x)
+            note("started", 1)
+            wait_until(lambda: len(open("started").readlines()) > 1)
+            time.sleep(0.3)
             best = {"x": x}
             for name in "checkpoint.pt", "best.pt":
                 with open(name, "w") as file: print(x, file=file)
             open("checkpoint.pt").read()
             return x
         optuna.create_study(sampler=optuna.samplers.RandomSampler()).optimize(
-            objective, n_trials=9, n_jobs=2)
+            objective, n_trials=4, n_jobs=2)
     """)
     errors = tune(lab)[2]
-    equal([errors.count(name) for name in ("'settings'", "checkpoint.pt", "'best'", "best.pt")],
-          [1, 1, 0, 0], errors)
+    equal([errors.count(name) for name in ("checkpoint.pt", "'best'", "best.pt")], [1, 0, 0], errors)
+    assert "'settings' changed" in errors and "as under Optuna: 0, 1." in errors, errors
 
 
 def callbacks_follow_in_the_same_thread(lab):
@@ -234,7 +284,9 @@ if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(variables_are_shared_and_come_back, each_trial_has_its_log_and_environment,
-         a_kill_stops_a_resume_only_if_variables_changed, interrupted_subprocesses_run_again,
+         a_kill_keeps_caches_and_results, early_changes_resume_in_sequence,
+         forced_threads_stop_after_a_kill, shared_parameters_give_right_values,
+         interrupted_subprocesses_run_again,
          a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
          callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once)
