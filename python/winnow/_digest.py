@@ -111,11 +111,13 @@ def _table_content(table: Any) -> list[Any]:
              for kind in sorted(set(kinds))]]
 
 
+def is_built_lazily(value: Any) -> bool:
+    """It is built, and frees its data, when it is first used."""
+    return (type(value).__module__, type(value).__name__) == ("lightgbm.basic", "Dataset")
+
+
 def is_service(value: Any) -> bool:
-    kind = type(value)
-    return (str(kind.__module__).partition(".")[0] in _SERVICES
-            # It is built, and frees its data, when it is first used.
-            or (kind.__module__, kind.__name__) == ("lightgbm.basic", "Dataset")
+    return (str(type(value).__module__).partition(".")[0] in _SERVICES or is_built_lazily(value)
             or any(getattr(sys.modules.get(module), name, None) is value
                    for module, name in _GLOBAL_GENERATORS))
 

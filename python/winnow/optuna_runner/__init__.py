@@ -17,7 +17,7 @@ at `optimize`. Optuna is imported only when the script imports it.
 | local, server, workers | Delegated trials |
 | driver_trials, supervisor | Trials in the driver |
 | threads, thread_context, syscalls | Those of `n_jobs` |
-| conflicts, shared_variables, code_positions | Whether they may overlap, and what they are using |
+| conflicts, shared_variables, code_positions, process_state | Whether they may overlap |
 | objective, storages, agent | Any trial |
 | separate, history, replay | Trials outside the driver |
 """

@@ -4,8 +4,9 @@
 Python does not record which thread has changed an object. But a thread that has not yet come to any
 line with a variable's name has not changed it. In doubt, a line counts as executed.
 
-Code is reduced to symbols: `name` for a variable, `.name` for an attribute, and `name.*` for all
-attributes of an object. A symbol ends with `=` where the code assigns to it or to a part of it.
+Code is reduced to symbols: `name` for a variable, `.name` for an attribute, `name.*` for all
+attributes of an object, and `name()` for a call. A symbol ends with `=` where the code assigns to
+it or to a part of it.
 """
 from __future__ import annotations
 
@@ -41,7 +42,7 @@ class _Use:
     symbol: str
     line: int
     is_target: bool = False  # The statement assigns to it after everything else.
-    is_argument: bool = False
+    argument: tuple[str, int | str | None] = ("", None)  # The callee, and a position or keyword.
 
 
 def _last_name(node: ast.AST) -> str:
@@ -67,16 +68,23 @@ def _symbol(node: ast.AST, local_names: set[str]) -> str | None:
         return f"{_last_name(node.value)}.*" if node.attr == "__dict__" else f".{node.attr}"
     if isinstance(node, ast.Call) and _last_name(node.func) in ("setattr", "vars") and node.args:
         return f"{_last_name(node.args[0])}.*"
-    return None
+    return f"{_last_name(node.func)}()" if isinstance(node, ast.Call) else None
+
+
+def _arguments(node: ast.AST) -> Iterator[tuple[ast.AST, tuple[str, int | str | None]]]:
+    if isinstance(node, ast.Call) and not any(isinstance(one, ast.Starred) for one in node.args):
+        callee = _last_name(node.func)
+        yield from ((one, (callee, index)) for index, one in enumerate(node.args))
+        yield from ((one.value, (callee, one.arg)) for one in node.keywords)
 
 
 def _aliases(nodes: list[Any], local_names: set[str]) -> dict[str, ast.AST]:
     """What local variables stand for, after `model = models[kind]` or `params = self.params`."""
-    found = {}
+    found: dict[str, ast.AST] = {}
     for node in nodes:
         if isinstance(node, ast.Assign) and getattr(node.targets[0], "id", "") in local_names:
             source = node.value.value if isinstance(node.value, ast.Subscript) else node.value
-            if _symbol(source, local_names):
+            if _symbol(source, local_names) and not isinstance(source, ast.Call):
                 found[_last_name(node.targets[0])] = source
     return found
 
@@ -89,11 +97,17 @@ def _in_order(node: ast.AST) -> Iterator[ast.AST]:
     yield node
 
 
+def _is_with_at(node: ast.AST, line: int) -> bool:
+    """The end of a `with` block has the line of its start."""
+    return isinstance(node, ast.With) and node.lineno <= line < node.body[0].lineno
+
+
 class _Function:
     """Without source, all of its names count as used on any line."""
 
     def __init__(self, code: CodeType) -> None:
-        self.parameters = inspect.getargs(code).args
+        self._name = code.co_name
+        self._parameters = inspect.getargs(code).args
         tree = definition(code)
         self._nodes: list[Any] = guarded(list, _in_order(tree), default=[]) if tree else []
         self.uses = list(self._find_uses(code)) if self._nodes else [
@@ -101,13 +115,12 @@ class _Function:
             for name in one.co_names + one.co_freevars for form in ("{}", "{}=", ".{}", ".{}=")]
 
     def _find_uses(self, code: CodeType) -> Iterator[_Use]:
-        local_names = {*code.co_varnames, *code.co_cellvars}.difference(self.parameters)
+        local_names = {*code.co_varnames, *code.co_cellvars}.difference(self._parameters)
         aliases = _aliases(self._nodes, local_names)
         assigned = {one for node in self._nodes for one in _assigned(node)}
         augmented = {one for node in self._nodes if isinstance(node, ast.AugAssign)
                      for one in _assigned(node.target)}
-        arguments = {one for node in self._nodes if isinstance(node, ast.Call)
-                     for one in (*node.args, *(keyword.value for keyword in node.keywords))}
+        arguments = dict(pair for node in self._nodes for pair in _arguments(node))
         for node in self._nodes:
             is_target = isinstance(getattr(node, "ctx", None), (ast.Store, ast.Del))
             meant = node if is_target else aliases.get(getattr(node, "id", ""), node)
@@ -115,25 +128,43 @@ class _Function:
             if symbol is None or (meant is node and node in aliases.values()):
                 continue
             if node in augmented or node not in assigned:
-                yield _Use(symbol, node.lineno, is_argument=node in arguments)
+                yield _Use(symbol, node.lineno, argument=arguments.get(node, _Use.argument))
             if node in assigned:
                 yield _Use(f"{symbol}=", node.lineno, is_target)
 
     def running_lines(self, line: int) -> tuple[int, float, bool]:
         """The first and last line of the code that may be running at `line`, and whether that is
-        one statement that runs once. The end of a `with` block has the line of its start."""
+        one statement that runs once."""
         if line == ANY_LINE or not self._nodes:
             return ANY_LINE, float("inf"), False
         around = [node for node in self._nodes
                   if hasattr(node, "lineno") and node.lineno <= line <= node.end_lineno]
-        blocks = [node for node in around if isinstance(node, _LOOPS)
-                  or (isinstance(node, ast.With) and line < node.body[0].lineno)]
+        blocks = [node for node in around if isinstance(node, _LOOPS) or _is_with_at(node, line)]
         statements = [node for node in around
                       if isinstance(node, ast.stmt) and not hasattr(node, "body")]
-        running = blocks + statements or [one for one in around if isinstance(one, ast.expr)]
+        expressions: list[Any] = [node for node in around if isinstance(node, ast.expr)]
+        running: list[Any] = [*blocks, *statements] or expressions
         return (min((node.lineno for node in running), default=line),
                 max((node.end_lineno for node in running), default=line),
                 not blocks and len(statements) <= 1)
+
+    def skipped_lines(self, line: int) -> set[int]:
+        """Those of other branches that leave the function, as for a pruned trial."""
+        tried = {one for node in self._nodes if isinstance(node, ast.Try)
+                 for one in ast.walk(node)}
+        branches = [range(node.body[0].lineno, (node.body[-1].end_lineno or 0) + 1)
+                    for node in self._nodes if isinstance(node, ast.If) and node not in tried
+                    and isinstance(node.body[-1], (ast.Raise, ast.Return))
+                    and node.body[0].lineno != node.test.end_lineno]
+        is_leaving = line == ANY_LINE or any(_is_with_at(node, line) for node in self._nodes)
+        return {one for lines in branches if line not in lines and not is_leaving for one in lines}
+
+    def parameter_for(self, use: _Use) -> str | None:
+        """If the use is an argument in a call of this function."""
+        callee, key = use.argument
+        names = [name for name in self._parameters if name not in ("self", "cls")]
+        return next((name for index, name in enumerate(names)
+                     if callee == self._name and key in (index, name)), None)
 
     def assigned_first(self) -> set[str]:
         """The symbols that it assigns to before it reads them."""
@@ -156,7 +187,9 @@ class ObjectiveCode:
         self._callees = self._find_callees()
         while type(objective) in (functools.partial, MethodType):
             objective = objective.__func__ if type(objective) is MethodType else objective.func
-        self._functions = self._reachable(self._code_in(objective), set())
+        functions = self._reachable(self._code_in(objective), set())
+        self.symbols = {use.symbol for function in functions for use in function.uses}
+        self._assigned_first = {one for function in functions for one in function.assigned_first()}
 
     def symbols_of(self, name: str) -> set[str]:
         """Those by which code may refer to a variable of `Dependencies`."""
@@ -165,6 +198,7 @@ class ObjectiveCode:
         if location is not None and type(location.holder) is dict:  # perhaps that of a module
             return {last, f".{last}"}
         if parents:
+            last = re.sub(r"^_[A-Z]\w*?(?=__)", "", last)  # Python renames private attributes.
             return {f".{last}", f"{parents[-1]}.*"}
         return {last if last.isidentifier() else UNNAMED}
 
@@ -210,11 +244,9 @@ class ObjectiveCode:
         callees = self._reachable(self._called_by(symbols), {code for code, _ in excluded})
         return symbols | {use.symbol for function in callees for use in function.uses}
 
-    def overwritten_symbols(self) -> set[str]:
-        """Those that a function assigns to before it reads them, and that are read somewhere."""
-        read = {use.symbol for function in self._functions for use in function.uses}
-        return {symbol for function in self._functions for symbol in function.assigned_first()
-                if symbol in read or symbol.endswith(".*")}
+    def overwrites(self, symbols: set[str]) -> bool:
+        """Whether a function assigns to a variable before it reads it, and some code reads it."""
+        return bool(symbols & self._assigned_first and symbols & self.symbols)
 
     def position(self, frame: FrameType | None) -> Position:
         frames: list[FrameType] = []
@@ -233,16 +265,22 @@ class ObjectiveCode:
     def _symbols_at(self, position: Position) -> tuple[set[str], set[str]]:
         """Those that the thread may have used, and those that it may be using or use later."""
         behind, ahead = {UNNAMED}, {UNNAMED}
-        for depth, (code, line) in enumerate(position, 1):
-            uses, outer = self._function(code).uses, position[:depth]
-            first, last, runs_once = self._function(code).running_lines(line)
-            current = [use for use in uses if first <= use.line <= last]
-            if runs_once:  # The next frame shows how far its callee has come.
-                passed = [name for callee, _ in position[depth:depth + 1]
-                          for name in self._function(callee).parameters]
-                current = [use for use in current if not use.is_target
-                           and not (use.is_argument and use.symbol in passed)]
+        callee = None
+        for depth, (code, line) in reversed(list(enumerate(position, 1))):
+            function, outer = self._function(code), position[:depth]
+            first, last, runs_once = function.running_lines(line)
+            skipped = function.skipped_lines(line)
+            uses = [use for use in function.uses if use.line not in skipped]
+            current = [use for use in uses if first <= use.line <= last
+                       and not (runs_once and _is_pending(use, callee, behind))]
             now = self._with_callees(current, position if runs_once else outer)
             behind |= now | self._with_callees((use for use in uses if use.line < first), outer)
             ahead |= now | self._with_callees((use for use in uses if use.line > last), outer)
+            callee = function
         return behind, ahead
+
+
+def _is_pending(use: _Use, callee: _Function | None, used_by_callee: set[str]) -> bool:
+    """Whether the running statement has yet to come to this part of it."""
+    parameter = callee and callee.parameter_for(use)
+    return used_by_callee.isdisjoint({parameter, f"{parameter}="}) if parameter else use.is_target

@@ -55,7 +55,7 @@ class DriverTrial:
         self._shared = shared
         self._reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
         self.delegate = delegate
-        self.index = int(delegate.environment["WINNOW_TRIAL"])
+        self.index = delegate.index
         self.entry: dict[str, Any] = {"index": self.index, "result": "", "start": time.time(),
                                       "elapsed": time.monotonic() - shared.origin}
         self.is_cut_short = False

@@ -269,7 +269,7 @@ class Call:
         self._trial = self._connected.trial
         self._outcome: dict[str, Any] = {"message": ""}
         self._values = self._state = None
-        self.is_told = False
+        self.has_ended = self.is_told = False
         self.number: int = self._trial.number
         self.thread: int | None = None  # Once the objective has been called.
         if str(self._trial.number) != agent.environment()["WINNOW_TRIAL"]:
@@ -298,6 +298,8 @@ class Call:
                 raise
             self._state = TrialState.FAIL
             self._outcome = _failure(error, self._arguments["catch"], self._codec)
+        finally:
+            self.has_ended = True
 
     def run(self, reads: ReadObserver, on_return: Callable[[], None] = lambda: None) -> None:
         self._study._thread_local.cached_all_trials = None

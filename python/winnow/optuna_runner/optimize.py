@@ -442,7 +442,7 @@ class OptimizeCall:
     def _in_threads(self, local: DriverTrials, listener: socket.socket,
                     process: SweepDriver) -> Entries:
         self._conflicts = self._conflicts or Conflicts(
-            self._study, self._arguments["func"], self._call.objective_uses, self._call.snapshot,
+            self._study, self._arguments["func"], self._call, self._driver.warn_once,
             None if self._options.forces_threads else self._note_conflicts)
         call_back = functools.partial(self._call_back_in_thread, local.files)
         return in_threads(local, listener, process, self._conflicts,
@@ -487,7 +487,8 @@ class OptimizeCall:
 
     def _capacity_options(self) -> list[str]:
         if self._is_sequential:
-            return ["--slots=1"] if self._options.is_default else []
+            edited = ["--set=run.parallel=1"] if self._record.get("conflicts") else []
+            return ["--slots=1", *edited] if self._options.is_default else edited
         # Threads that wait for a GPU or a server may outnumber the CPUs.
         count = thread_count(self._arguments["n_jobs"])
         return [f"--slots={count}", f"--cpus={count}"] if self._place is Place.DRIVER else []

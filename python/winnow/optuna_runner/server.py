@@ -77,6 +77,10 @@ class DelegatedTrial:
             self.environment = dict(os.fsdecode(entry).partition("=")[::2]
                                     for entry in file.read().split(b"\0"))
 
+    @property
+    def index(self) -> int:
+        return int(self.environment["WINNOW_TRIAL"])
+
     def variables(self, *endings: str) -> dict[str, str]:
         return {name: value for name, value in self.environment.items() if name.endswith(endings)}
 

@@ -9,11 +9,14 @@ from collections.abc import Iterator
 from typing import Any
 
 from winnow._dependencies import MISSING, Dependencies, Location
-from winnow._digest import Digester, attributes, is_service
+from winnow._digest import Digester, attributes, is_built_lazily, is_service
 from winnow._inspection import guarded
 from winnow.optuna_runner.code_positions import ObjectiveCode
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.snapshot import CHECK_S_MAX, TIME_SHARE_MAX, Snapshot, outline
+
+# After a change that its outline does not show, a value is read this often at any cost.
+CONTENT_CHECKS = 20
 
 
 def _is_scalar(value: Any) -> bool:
@@ -21,8 +24,8 @@ def _is_scalar(value: Any) -> bool:
 
 
 def _is_data(value: Any) -> bool:
-    return value is None or not (issubclass(type(value), (type, types.ModuleType))
-                                 or is_service(value))
+    is_code = issubclass(type(value), (type, types.ModuleType, types.FunctionType))
+    return value is None or not (is_code or is_service(value))
 
 
 class SharedVariable:
@@ -40,7 +43,7 @@ class SharedVariable:
         self._outline = self._outline_of(initial)
         self._digest: str | None = None
         self._digest_due = 0.0
-        self._changes_inside = True  # in ways that its outline does not show
+        self._checks_left = CONTENT_CHECKS
 
     @staticmethod
     def _outline_of(value: Any) -> tuple[list[int], list[int]]:
@@ -49,23 +52,25 @@ class SharedVariable:
         ids, lengths = outline(value)
         return ids, lengths or [guarded(len, value, default=0)]
 
+    def _has_other_content(self, value: Any) -> bool:
+        """A large value is read only now and then, unless its content has changed lately."""
+        if (start := time.monotonic()) < self._digest_due and not self._checks_left:
+            return False
+        earlier, self._digest = self._digest, Digester(is_user_file).digest(value)
+        self._digest_due = start + (time.monotonic() - start - CHECK_S_MAX) / TIME_SHARE_MAX
+        differs = earlier != self._digest if earlier else self._checks_left > 0
+        self._checks_left = CONTENT_CHECKS if differs else max(0, self._checks_left - 1)
+        return differs
+
     def has_changed_again(self) -> bool:
-        """Since the last call. A large value is read only now and then, and is meanwhile assumed
-        to behave as before."""
+        """Since the last call."""
         value = self._location.get()
         before, self._outline = self._outline, self._outline_of(value)
-        if before != self._outline:
-            self._has_grown = sum(self._outline[1]) > sum(before[1])
-            self._digest, self._changes_inside = None, False
-            return True
-        if value is self._owner:
-            return False
-        if (start := time.monotonic()) >= self._digest_due:
-            earlier, self._digest = self._digest, Digester(is_user_file).digest(value)
-            if earlier is not None:
-                self._changes_inside = earlier != self._digest
-                self._digest_due = start + (time.monotonic() - start - CHECK_S_MAX) / TIME_SHARE_MAX
-        return self._changes_inside
+        if before == self._outline:
+            return value is not self._owner and self._has_other_content(value)
+        self._has_grown = sum(self._outline[1]) > sum(before[1])
+        self._digest, self._checks_left = None, 0
+        return True
 
     def may_be_changed_by(self, symbols: set[str]) -> bool:
         return any(f"{symbol}=" in symbols for symbol in self.symbols) or (
@@ -77,7 +82,8 @@ class SharedVariable:
 
 
 class SharedVariables:
-    """`overwritten` names those that the objective's code sets and then reads."""
+    """`overwritten` names those that the objective's code sets and then reads, and `unbuilt`
+    those that two threads cannot begin to use at once."""
 
     def __init__(self, used: Dependencies, code: ObjectiveCode, snapshot: Snapshot) -> None:
         self._used = used
@@ -88,12 +94,16 @@ class SharedVariables:
             location = used.locations.get(name) or Location({**used.values, **used.owners}, name)
             self._variables[name] = SharedVariable(name, location, code.symbols_of(name),
                                                    location.get(), used.owners.get(name, MISSING))
-        symbols = code.overwritten_symbols()
         for name, owner in used.owners.items():
             self._add_attributes(name, [key for key in _names_in_methods(owner)
-                                        if f".{key}" in symbols])
-        self.overwritten = {name for name, one in self._variables.items() if one.symbols & symbols
-                            and (name in used.assigned or _is_data(used.values.get(name, MISSING)))}
+                                        if code.overwrites({f".{key}"})])
+        changeable = {name: one for name, one in self._variables.items()
+                      if one.may_be_changed_by(code.symbols)
+                      and (name in used.assigned or _is_data(used.values.get(name, MISSING)))}
+        self.may_change = bool(changeable)
+        self.overwritten = {name for name, one in changeable.items()
+                            if code.overwrites(one.symbols)}
+        self.unbuilt = {name for name, value in used.values.items() if is_built_lazily(value)}
         self.changed()  # A resume may have restored some.
 
     def __getitem__(self, name: str) -> SharedVariable:
@@ -118,4 +128,5 @@ def _names_in_methods(owner: Any) -> Iterator[str]:
     """They include the attributes that it does not have yet."""
     for kind in type(owner).__mro__:
         for member in vars(kind).values():
-            yield from member.__code__.co_names if type(member) is types.FunctionType else ()
+            if issubclass(type(member), types.FunctionType):
+                yield from member.__code__.co_names

@@ -28,6 +28,9 @@ from winnow.optuna_runner.script import CannotResume, is_user_file
 TIME_SHARE_MAX = 0.02
 CHECK_S_MAX = 0.0002
 SAVE_S_MAX = 0.05
+# One of up to this size may take longer.
+MODEL_BYTES_MAX = 64 << 20
+MODEL_SAVE_S_MAX = 0.5
 OUTLINE_ITEMS_MAX = 200
 OFFSET_BYTES = 8
 UNPICKLABLE = "cannot be pickled"
@@ -84,6 +87,7 @@ class _Variable:
         self.has_changed = False
         self._outline = outline(None)
         self.cost_s = self.visited_at = 0.0
+        self.size = 0
 
     def digest_of(self, value: Any) -> str:
         is_owner = self._is_owner and issubclass(type(value), type(self.initial))
@@ -93,7 +97,8 @@ class _Variable:
         return self.initial if self._location is None else self._location.get()
 
     def is_due(self) -> bool:
-        if self.cost_s <= max(SAVE_S_MAX if self.has_changed else CHECK_S_MAX,
+        save_s_max = MODEL_SAVE_S_MAX if self.size <= MODEL_BYTES_MAX else SAVE_S_MAX
+        if self.cost_s <= max(save_s_max if self.has_changed else CHECK_S_MAX,
                               TIME_SHARE_MAX * (time.monotonic() - self.visited_at)):
             return True
         return not self.has_changed and outline(self.get()) != self._outline
@@ -154,6 +159,10 @@ class Snapshot:
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
 
+    def check(self) -> None:
+        for variable in self._variables.values():
+            variable.check()
+
     def changed_names(self) -> set[str]:
         return {name for name, one in self._variables.items() if one.has_changed}
 
@@ -176,8 +185,10 @@ class Snapshot:
         pickler, busy = _Pickler(file, self._names), in_use()
         for name, variable in due.items():
             if variable.has_changed and name not in busy:
+                start = file.tell()
                 with variable.timed():
                     saved[name] = guarded(self._write, variable, pickler, default=UNPICKLABLE)
+                variable.size = file.tell() - start
         # Threads have run on meanwhile.
         return {**saved, **dict.fromkeys(busy | in_use(), IN_USE)}
 

@@ -68,7 +68,8 @@ class Supervisor:
         for _, entry in running:
             self.crashed.add_result({**entry, "cause": cause, "status": status or 1})
         indexes = " or ".join(str(entry["index"]) for _, entry in running)
-        notify(f"trial {self.crashed.name}/{indexes} ended the script with {cause}")
+        hint = "; if threads are the cause, --slots N uses processes" if len(running) > 1 else ""
+        notify(f"trial {self.crashed.name}/{indexes} ended the script with {cause}{hint}")
         return True
 
     def start(self) -> None:

@@ -20,7 +20,8 @@ _logs: contextvars.ContextVar[list[io.TextIOWrapper]] = contextvars.ContextVar("
 
 
 class _Environment(MutableMapping[bytes, bytes]):
-    """The content of os.environ: that of the process, and the variables of the current trial."""
+    """The content of os.environ: that of the process, and the variables of the current trial.
+    One that a trial sets, such as CUDA_VISIBLE_DEVICES, is in both."""
 
     def __init__(self, shared: dict[bytes, bytes]) -> None:
         self._shared = shared
@@ -35,10 +36,14 @@ class _Environment(MutableMapping[bytes, bytes]):
         return self._holder(name)[name]
 
     def __setitem__(self, name: bytes, value: bytes) -> None:
-        self._holder(name)[name] = value
+        own = _variables.get({})
+        if name in self._shared or name not in own:
+            self._shared[name] = value
+        own[name] = value
 
     def __delitem__(self, name: bytes) -> None:
         del self._holder(name)[name]
+        self._shared.pop(name, None)
 
     def __iter__(self) -> Iterator[bytes]:
         return iter(self.copy())

@@ -30,6 +30,7 @@ from winnow.optuna_runner.thread_context import ThreadContext
 
 GRACE_S = 2.0
 ABORT_POLL_S = 0.1
+ORDER_WAIT_S = 0.5
 # The agent needs five file descriptors for each, and usually may have 1,024.
 THREADS_MAX = 128
 
@@ -53,7 +54,7 @@ class _ThreadTrial(DriverTrial):
         self._lock = threading.Lock()
 
     def begin_among(self, conflicts: Conflicts) -> None:
-        self.begin(is_alone=not conflicts.allows_overlap)
+        self.begin(is_alone=conflicts.is_taking_turns)
         self.profile = conflicts.begin(self._call)
 
     @contextlib.contextmanager
@@ -110,6 +111,7 @@ class _Threads:
         self._pool = concurrent.futures.ThreadPoolExecutor(thread_count(shared.arguments["n_jobs"]))
         self._running: list[_ThreadTrial] = []
         self._queued: list[server.DelegatedTrial] = []
+        self._taken: set[int] = set()  # The indexes of those that have left the queue.
         self._waiting: list[threading.Event] = []
         self._alarm, self._waker = socket.socketpair()
 
@@ -157,26 +159,41 @@ class _Threads:
             yield trial.entry
             self._conflicts.assess(trial.profile)
 
+    def _lacks_earlier_trial(self) -> bool:
+        """One that is overtaken must run even after a timeout, since numbers have no gaps."""
+        if self._running or not self._queued or self._conflicts.allows_overlap:
+            return False
+        earlier = self._queued[0].index - 1
+        return earlier >= 0 and earlier not in self._shared.seen and earlier not in self._taken
+
     def _start_queued(self) -> Entries:
-        while wait([self._listener], 0):
+        while wait([self._listener], ORDER_WAIT_S if self._lacks_earlier_trial() else 0):
             self._queued += filter(None, [server.accept(self._listener, self._sweep.id)])
-        self._queued.sort(key=lambda one: int(one.environment["WINNOW_TRIAL"]))
+            self._queued.sort(key=lambda one: one.index)
         if self._queued and self._sweep.interrupted:  # Ctrl-C waits only for those that have begun.
             if not self._running:
                 raise KeyboardInterrupt
             return
         while self._queued and (self._conflicts.allows_overlap or not self._running):
-            if (delegate := self._queued.pop(0)).is_stopped():
+            delegate = self._queued.pop(0)
+            self._taken.add(delegate.index)
+            if delegate.is_stopped():
                 delegate.connection.close()
             else:
                 yield from self._start(_ThreadTrial(self._shared, delegate))
+
+    def _sample(self) -> float:
+        seconds = self._conflicts.sample()
+        if self._queued and self._conflicts.allows_overlap and not self._sweep.interrupted:
+            self._wake()
+        return seconds
 
     def _wait(self) -> bool:
         """False once the sweep has ended."""
         connections = [one.delegate.connection for one in self._running if not one.was_stopped]
         is_running = self._sweep.wait_for(
             *(one.fileno() for one in (self._listener, self._alarm, *connections)),
-            on_poll=self._conflicts.sample)
+            on_poll=self._sample)
         if wait([self._alarm], 0):
             self._alarm.recv(1)
         return is_running

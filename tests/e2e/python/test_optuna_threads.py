@@ -22,13 +22,14 @@ def variables_are_shared_and_come_back(lab):
         class Objective:
             def __init__(self): self.best, self.started = None, []
             def __call__(self, trial):
-                self.started.append(trial.number)
-                wait_until(lambda: len(self.started) >= 3)
+                os.mkdir(f"started-{trial.number}")
+                wait_until(lambda: os.path.exists("started-2"))
                 if trial.number == 4: interrupt("once")
                 note(f"trial-{trial.number}", trial.study is study)
-                with lock:
-                    self.best = min(self.best or (9,), (abs(trial.number - 2), trial.number))
                 time.sleep(0.1)
+                with lock:
+                    self.started.append(trial.number)
+                    self.best = min(self.best or (9,), (abs(trial.number - 2), trial.number))
                 if trial.number == 4: raise ValueError
                 return trial.suggest_float("x", 0, 1)
         def record(study, trial):
@@ -44,7 +45,9 @@ def each_trial_has_its_log_and_environment(lab):
         import subprocess, threading, winnow
         both = threading.Barrier(2)
         def objective(trial):
+            os.environ["DEVICE"] = str(trial.number)
             both.wait()
+            assert os.environ["DEVICE"] == str(trial.number)
             child = subprocess.check_output("echo $WINNOW_TRIAL", shell=True, text=True)
             sys.stdout.write(f"{trial.number} {os.environ['WINNOW_TRIAL']} {child}")
             winnow.report(own=trial.number)
@@ -179,10 +182,10 @@ def races_are_named(lab):
         def objective(trial):
             global best
             x = trial.suggest_float("x", 0, 1)
-            operator.setitem(settings, "rate", x)
             note("started", 1)
             wait_until(lambda: len(open("started").readlines()) > 1)
-            time.sleep(0.3)
+            operator.setitem(settings, "rate", x)
+            time.sleep(1)
             best = {"x": x}
             for name in "checkpoint.pt", "best.pt":
                 with open(name, "w") as file: print(x, file=file)
@@ -192,8 +195,24 @@ def races_are_named(lab):
             objective, n_trials=4, n_jobs=2)
     """)
     errors = tune(lab)[2]
-    equal([errors.count(name) for name in ("checkpoint.pt", "'best'", "best.pt")], [1, 0, 0], errors)
+    equal([errors.count(name) for name in ("checkpoint.pt", "'best'", "best.pt")],
+          [1, 0, 0], errors)
     assert "'settings' changed" in errors and "as under Optuna: 0, 1." in errors, errors
+
+
+def a_shared_seed_is_named(lab):
+    write(lab, """
+        import numpy, random
+        def objective(trial):
+            random.seed(1)
+            numpy.random.seed(1)
+            note("seeded", 1)
+            wait_until(lambda: len(open("seeded").readlines()) > 1)
+            return sum(time.sleep(0.05) or numpy.random.rand() for _ in range(10))
+        optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
+    """)
+    errors = tune(lab)[2]
+    equal([errors.count(name) for name in ("'numpy.random'", "'random'")], [1, 0], errors)
 
 
 def callbacks_follow_in_the_same_thread(lab):
@@ -247,7 +266,7 @@ def a_stopped_trial_leaves_the_others_alone(lab):
                 return 0
             optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
         """)
-        equal("".join(sorted(tune(lab)[1])), ended)
+        equal("".join(sorted(tune(lab, "--threads")[1])), ended)
         equal(states(lab), ["cancelled", "finished", "finished"])
 
 
@@ -286,7 +305,7 @@ else:
     main(variables_are_shared_and_come_back, each_trial_has_its_log_and_environment,
          a_kill_keeps_caches_and_results, early_changes_resume_in_sequence,
          forced_threads_stop_after_a_kill, shared_parameters_give_right_values,
-         interrupted_subprocesses_run_again,
+         interrupted_subprocesses_run_again, a_shared_seed_is_named,
          a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
          callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once)
