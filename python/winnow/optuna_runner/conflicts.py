@@ -26,6 +26,7 @@ from winnow.optuna_runner.shared_variables import SharedVariables
 # Stacks are sampled at this share of a trial's age, but not more often than these seconds.
 SAMPLE_SHARE = 0.003
 SAMPLE_S_MIN = 0.004
+SETTLED_SAMPLE_S_MIN = 0.05
 SAMPLES_MIN = 3
 # The other trials wait this long to see whether the first one changes a variable.
 HEAD_START_S = 0.1
@@ -40,6 +41,8 @@ IDLE_CHECKS_MAX = 2
 # A cache is full after fewer rounds of trials.
 ROUNDS_MAX = 10
 SILENT_WAIT_S = 5.0
+ALTERNATIVES = ("To run them at once, pass --slots N for processes with their own variables, or "
+                "--threads to share them as under Optuna")
 
 
 class TrialProfile:
@@ -93,7 +96,6 @@ class Conflicts:
         self._idle_checks = 0
         self._rounds = 0  # Successive ones with a conflict.
         self._round_began = -math.inf
-        self._overlap_allowed_at = time.monotonic()
         self._raced: dict[int, set[str]] = {}  # By the trial's number.
 
     @property
@@ -124,19 +126,18 @@ class Conflicts:
         self._suspected |= {name for name in self._note_changes()
                             if not self._variables[name].was_unset}
 
-    def _explain_wait(self) -> None:
-        if not self._suspected or self._is_confirmed:
-            self._overlap_allowed_at = time.monotonic()
-        elif time.monotonic() - self._overlap_allowed_at > SILENT_WAIT_S:
+    def _explain_wait(self, age: float) -> None:
+        """A short check goes without saying."""
+        if self._suspected and not self._is_confirmed and (self._rounds > 1 or age > SILENT_WAIT_S):
             self._warn_once("turns", "trials run one at a time until one shows that threads can "
-                            f"share {readable(self._suspected)}; --threads runs them at once, as "
-                            "under Optuna")
+                            f"share {readable(self._suspected)}. {ALTERNATIVES}")
 
     def sample(self) -> float:
         """Returns the seconds until the next sample is due."""
-        is_stateless = self.allows_overlap and not self._process.watched and (
-            self._has_assessed and not self._snapshot.changed_names())
-        if not self.running or self._on_conflict is None or is_stateless:
+        is_settled = (self._has_assessed and self.allows_overlap and not self._rounds
+                      and not self._process.watched and not self._variables.overwritten)
+        if not self.running or self._on_conflict is None or (
+                is_settled and not self._snapshot.changed_names()):
             return math.inf
         positions = self._positions()
         for profile, position in positions.items():
@@ -146,8 +147,9 @@ class Conflicts:
         age = time.monotonic() - max(one.began for one in self.running)
         if self._has_head_start and age > HEAD_START_S:
             self._end_head_start()
-        self._explain_wait()
-        return max(SAMPLE_S_MIN * math.sqrt(len(self.running)), SAMPLE_SHARE * age)
+        self._explain_wait(age)
+        shortest = SETTLED_SAMPLE_S_MIN if is_settled else SAMPLE_S_MIN
+        return max(shortest * math.sqrt(len(self.running)), SAMPLE_SHARE * age)
 
     def _note_changes(self) -> set[str]:
         changed = self._variables.changed()
@@ -187,6 +189,8 @@ class Conflicts:
         names = {name for name, share in tails.items() if share > TAIL_SHARE_MAX}
         names |= {name for name in self._reused(profile.changed)
                   if self._is_read_back(name, profile)}
+        if names and profile.has_overlapped:
+            self._raced[profile.call.number] = names
         if not names:
             self._note_harmless(profile)
         elif max(tails.values()) > BEST_SHARE_MAX or not self._is_best(profile):
@@ -217,7 +221,6 @@ class Conflicts:
             self._rounds, self._round_began = self._rounds + 1, time.monotonic()
         self._suspected |= names if self._rounds > 1 else self._reused(names)
         if profile.has_overlapped:
-            self._raced[profile.call.number] = names
             return False
         return bool(names & self._variables.overwritten) or (
             self._rounds >= (2 if self._reused(names) else ROUNDS_MAX))
@@ -226,7 +229,7 @@ class Conflicts:
         raced = {number: reused for number, names in self._raced.items()
                  if (reused := self._reused(names))}
         self._raced.clear()
-        if raced:
+        if raced and self._rounds:
             names = readable([name for one in raced.values() for name in one])
             notify(f"{names} changed while several trials were using it, so these may have each "
                    f"other's results, as under Optuna: {', '.join(map(str, sorted(raced)))}. To "

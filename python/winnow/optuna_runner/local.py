@@ -33,6 +33,10 @@ def explain_options(driver: Driver, n_jobs: int) -> None:
     if options.is_default and n_jobs == 1 and not options.quiet:
         driver.warn_once("slots", "trials run one at a time, as under Optuna; --slots N runs them "
                          "in parallel")
+    elif options.is_default and options.uses_driver and not (
+            options.quiet or options.forces_threads):
+        driver.warn_once("threads", "n_jobs runs trials in threads, as under Optuna; --slots N "
+                         "uses processes, which is faster for Python code")
     if options.keeps_files and not options.quiet:
         driver.warn_once("copies", "with keep_files, trials run in copies of this directory, so "
                          "the script cannot load the files that they save. Only those of the best "

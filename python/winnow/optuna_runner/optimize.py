@@ -28,7 +28,7 @@ from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, syscalls, variables
 from winnow.optuna_runner.attempts import Appends
-from winnow.optuna_runner.conflicts import Conflicts, readable
+from winnow.optuna_runner.conflicts import ALTERNATIVES, Conflicts, readable
 from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
@@ -429,8 +429,7 @@ class OptimizeCall:
     def _explain_conflicts(self, names: list[str]) -> None:
         self._driver.warn_once(f"conflicts {readable(names)}", (
             f"trials use {readable(names)} while it changes, so they run one at a time despite "
-            "n_jobs. That keeps their results apart and lets them resume after a kill; --threads "
-            "runs them at once, as under Optuna"))
+            f"n_jobs. {ALTERNATIVES}"))
 
     def _note_conflicts(self, names: list[str]) -> None:
         self._record["conflicts"] = names

@@ -50,7 +50,9 @@ class SharedVariable:
         if _is_scalar(value):  # Ids are reused.
             return [hash(repr(value))], []
         ids, lengths = outline(value)
-        return ids, lengths or [guarded(len, value, default=0)]
+        # Other tables, such as Dask's, would compute their length.
+        is_table = str(type(value).__module__).startswith(("numpy", "pandas"))
+        return ids, [guarded(len, value, default=0)] if is_table else lengths
 
     def _has_other_content(self, value: Any) -> bool:
         """A large value is read only now and then, unless its content has changed lately."""

@@ -172,6 +172,7 @@ class _Threads:
             self._queued.sort(key=lambda one: one.index)
         if self._queued and self._sweep.interrupted:  # Ctrl-C waits only for those that have begun.
             if not self._running:
+                notify("the remaining trials had not begun, and run when you resume")
                 raise KeyboardInterrupt
             return
         while self._queued and (self._conflicts.allows_overlap or not self._running):
