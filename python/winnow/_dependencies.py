@@ -178,6 +178,7 @@ class Dependencies:
         self.suggested: dict[str, Any] = {}
         self.assigned: set[str] = set()  # names in `values` that a function assigns to
         self.functions: dict[str, types.FunctionType] = {}
+        self.datasets: list[tuple[str, Any]] = []  # native ones, with the names of their values
         self.imports: list[str] = []  # within functions
         self.words: set[str] = set()  # the global and attribute names in the code
         self.looked_up: list[Location] = []  # variables that only a string may name
@@ -236,7 +237,9 @@ class Dependencies:
         fields = guarded(self.fields_of, value, default={}) if depth < ATTRIBUTE_DEPTH_MAX else {}
         if not 0 < len(fields) <= ATTRIBUTES_MAX:
             self.values[name] = value
+            self._digester.datasets.clear()
             self._digester.digest(value)
+            self.datasets += [(name, one) for one in self._digester.datasets]
             return
         self.values[name], self.owners[name] = kind, value
         self._digester.digest(kind)

@@ -46,6 +46,8 @@ _SERVICES = frozenset("""
 # Library objects refer to these, and any code draws from them.
 _GLOBAL_GENERATORS = (("random", "_inst"), ("numpy.random.mtrand", "_rand"),
                       ("torch", "default_generator"))
+_DATASETS = {"lightgbm.basic": ("Dataset",), "xgboost.core": ("DMatrix", "QuantileDMatrix"),
+             "catboost.core": ("Pool",)}
 _WRAPPERS: dict[type, tuple[str, ...]] = {
     types.MethodType: ("__func__", "__self__"),
     functools.partial: ("func", "args", "keywords"),
@@ -111,9 +113,15 @@ def _table_content(table: Any) -> list[Any]:
              for kind in sorted(set(kinds))]]
 
 
+def dataset_library(value: Any) -> str:
+    """Empty unless it is a dataset in native memory."""
+    module = str(type(value).__module__)
+    return module.partition(".")[0] if type(value).__name__ in _DATASETS.get(module, ()) else ""
+
+
 def is_built_lazily(value: Any) -> bool:
     """It is built, and frees its data, when it is first used."""
-    return (type(value).__module__, type(value).__name__) == ("lightgbm.basic", "Dataset")
+    return dataset_library(value) == "lightgbm"
 
 
 def is_service(value: Any) -> bool:
@@ -140,11 +148,12 @@ def _pickled_content(value: Any) -> Any:
 
 class Digester:
     """The user's functions, classes and modules count by name, and are appended to `found`.
-    Without `read_data`, it only looks for these."""
+    Without `read_data`, it only looks for these, and for native `datasets`."""
 
     def __init__(self, is_user_file: Callable[[Any], bool], read_data: bool = True) -> None:
         self.is_user_file = functools.lru_cache(maxsize=None)(is_user_file)
         self.found: list[Any] = []
+        self.datasets: list[Any] = []
         self._read_data = read_data
         self._nodes = 0
         self._path: set[int] = set()
@@ -239,6 +248,8 @@ class Digester:
             return self._items([value.name, value.value])
         if kind.__module__ == "itertools":  # pickling these is deprecated
             return repr(value) if kind is itertools.count else ""
+        if dataset_library(value) and not self._read_data:
+            self.datasets.append(value)
         if is_service(value) or (is_users and "logging" in _packages(kind)):
             return ""
         if issubclass(kind, os.PathLike):

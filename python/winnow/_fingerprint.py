@@ -24,6 +24,7 @@ from winnow._dependencies import Dependencies, imported_names, instructions, is_
 from winnow._digest import Digester, TimelessDigester, attributes, text_hash
 from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
+from winnow._native_datasets import dataset_digests
 from winnow._run_times import TIMES_MAX, NewTime
 from winnow._unused_members import UnusedMembers
 
@@ -177,6 +178,8 @@ class Fingerprint:
         self._timeless: dict[str, list[str]] = {}
         self._parts: dict[str, list[str]] = {}
         values = {**used.values, **cached_data(used)}
+        if used.datasets:
+            values.update(dataset_digests(used, self.unused.names))
         self._variables = [name for name in values if name not in used.assigned]
         self._empty = {name for name, one in used.values.items()
                        if type(one) in (list, dict, set) and not one}

@@ -118,6 +118,8 @@ PARTS = {
                      environment="mlflow"),
     "feature-importance": Part("mlflow xgboost scikit-learn pandas", "feature_importance.check",
                                environment="mlflow"),
+    "native-datasets": Part("optuna xgboost lightgbm catboost pandas", "native_datasets.check",
+                            environment="mlflow"),
     "models": Part("mlflow xgboost lightgbm catboost scikit-learn pandas", "models.run.check_all",
                    environment="mlflow"),
     "oldest": Part(TABULAR, "versions.check_all", environment="oldest"),

@@ -14,6 +14,7 @@ from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_
 from winnow._dependencies import module_at_first_sight
 from winnow._digest import TimelessDigester
 from winnow._fingerprint import code_hashes, import_hashes
+from winnow._native_datasets import dataset_digests
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
 from winnow._unused_members import UnusedMembers
@@ -94,6 +95,7 @@ class CallRecord:
                                           if module_at_first_sight(name) is None], ranges=True),
                 "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
+                "datasets": dataset_digests(used, self._unused.names),
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -186,6 +188,7 @@ class CallRecord:
         inputs = [name for name in variables.differences(earlier["inputs"], now["inputs"])
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
+        inputs += _edited(earlier, now, "datasets")
         cached = _edited(earlier, now, "caches")
         if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
             self._driver.warn_once("caches", f"the cached value of {quoted(cached)} has changed "

@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Hashes the datasets of LightGBM, XGBoost and CatBoost. They keep their data in native memory, so
+the hash of their variable covers only their type."""
+from __future__ import annotations
+
+import sys
+import weakref
+from collections.abc import Callable, Container
+from typing import Any
+
+from winnow._dependencies import Dependencies, unique_name
+from winnow._digest import ARRAY_BYTES_MAX, Digester, dataset_library
+from winnow._inspection import guarded
+
+# Of a value in a sparse matrix, with its index.
+ENTRY_BYTES = 8
+
+# By name, functions that return the part, or None or an error if it is not available.
+Parts = dict[str, Callable[[], Any]]
+
+# LightGBM frees the features when a trial builds the dataset.
+_first_seen: weakref.WeakKeyDictionary[Any, str | None] = weakref.WeakKeyDictionary()
+
+
+def _digest(read: Callable[[], Any]) -> str | None:
+    value = guarded(read, default=None)
+    return None if value is None else Digester(lambda _: False).digest(value)
+
+
+def _sampled_rows(rows: int, entries: int) -> list[int]:
+    return list(range(0, rows, entries * ENTRY_BYTES // ARRAY_BYTES_MAX + 1))
+
+
+def _as_built(column: Any) -> Any:
+    """LightGBM converts labels and weights like this."""
+    return None if column is None else sys.modules["numpy"].asarray(column, "float32").ravel()
+
+
+def _lightgbm_parts(dataset: Any) -> Parts:
+    """It must not be built here, because trials may pass other parameters for that."""
+    if dataset not in _first_seen:
+        _first_seen[dataset] = _digest(lambda: dataset.data)
+    return {"features": lambda: _first_seen[dataset],
+            "columns": lambda: None if _first_seen[dataset] else dataset.get_feature_name(),
+            "labels": lambda: _as_built(dataset.label),
+            "weights": lambda: _as_built(dataset.weight)}
+
+
+def _xgboost_parts(matrix: Any) -> Parts:
+    def features() -> Any:
+        if type(matrix).__name__ == "QuantileDMatrix":  # It cannot be sliced.
+            return matrix.get_quantile_cut()
+        rows = _sampled_rows(matrix.num_row(), matrix.num_nonmissing())
+        return matrix.slice(rows, allow_groups=True).get_data()
+
+    return {"features": features, "columns": lambda: [matrix.num_col(), matrix.feature_names],
+            "labels": matrix.get_label, "weights": matrix.get_weight}
+
+
+def _catboost_parts(pool: Any) -> Parts:
+    rows = _sampled_rows(pool.num_row(), pool.num_row() * pool.num_col())
+    return {"features": lambda: pool.slice(rows).get_features(), "columns": pool.get_feature_names,
+            "labels": pool.get_label, "weights": pool.get_weight}
+
+
+_READERS = {"lightgbm": _lightgbm_parts, "xgboost": _xgboost_parts, "catboost": _catboost_parts}
+
+
+def dataset_digests(used: Dependencies, unused: Container[str]) -> dict[str, str]:
+    """By names such as `train (labels)`. Another run may have other parts of the same data."""
+    found: dict[str, str] = {}
+    for name, dataset in used.datasets:
+        read_parts = _READERS[dataset_library(dataset)]
+        parts: Parts = {} if name in unused else guarded(read_parts, dataset, default={})
+        for part, read in parts.items():
+            if digest := _digest(read):
+                found[unique_name(f"{name} ({part})", found)] = digest
+    return found
