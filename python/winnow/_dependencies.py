@@ -207,7 +207,15 @@ class Dependencies:
             self._digester.digest(function)
         else:
             self._add("self", function, id(function))
+            self._add_hidden_attributes(function)
         self._follow()
+
+    def _add_hidden_attributes(self, value: Any) -> None:
+        """An objective's own attributes count even if it belongs to a library, as that of
+        LightGBMTuner does, which keeps the best model there."""
+        name = self.places.get(id(value))
+        if name is not None and name not in self.owners and self._digester.is_opaque(value):
+            self._add_attributes(name, value, attributes(value), 0)
 
     def add_value(self, name: str, value: Any) -> None:
         self._add(name, value, name)
@@ -241,8 +249,12 @@ class Dependencies:
             self._digester.digest(value)
             self.datasets += [(name, one) for one in self._digester.datasets]
             return
-        self.values[name], self.owners[name] = kind, value
+        self.values[name] = kind
         self._digester.digest(kind)
+        self._add_attributes(name, value, fields, depth)
+
+    def _add_attributes(self, name: str, value: Any, fields: dict[str, Any], depth: int) -> None:
+        self.owners[name] = value
         for key, one in fields.items():
             self._add(f"{name}.{key}", one, (id(value), f".{key}"), Location(value, key), depth + 1)
 

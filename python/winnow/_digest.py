@@ -186,6 +186,13 @@ class Digester:
         self._nodes = 0
         return text_hash(guarded(self._describe, value, default=""))
 
+    def is_opaque(self, value: Any) -> bool:
+        """Whether only its type counts."""
+        self._nodes = 0
+        content: str = guarded(self._content, value, default="")
+        self._in_library = False
+        return not content
+
     def _describe(self, value: Any) -> str:
         kind = type(value)
         if kind in _SCALARS:

@@ -2,6 +2,7 @@
 """A resumed Optuna script gives what an uninterrupted one gives, or stops and changes no file."""
 import importlib.util
 import os
+import shutil
 import sys
 from pathlib import Path
 
@@ -177,6 +178,23 @@ def no_empty_directory_is_left(lab):
         lab.write("work/data", data)
         tune(lab, status=status)
         equal(len(os.listdir(lab.path("work", "runs"))), 1)
+
+
+def an_objective_of_a_library_comes_back(lab):
+    """The first module stands for LightGBMTuner's, and a generator hides the second's state."""
+    for number, module in enumerate(("optuna.trial", "json")):
+        check_exact(lab, f"""
+            class Objective:
+                __module__ = {module!r}
+                def __init__(self): self.rows, self.best = (one for one in 'a'), None
+                def __call__(self, trial):
+                    if trial.number == 1: interrupt({number})
+                    self.best = self.best or [trial.number]
+                    return 0
+            optuna.create_study().optimize(objective := Objective(), n_trials=3)
+            print(objective.best)
+        """, interruptions=1)
+        shutil.rmtree(lab.path("plain"))
 
 
 def edits_stop_it(lab):
@@ -473,7 +491,8 @@ def a_large_variable_is_not_copied(lab):
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
-    main(variables_come_back, files_and_callbacks_are_not_repeated, names_with_the_time_are_kept,
+    main(an_objective_of_a_library_comes_back,
+         variables_come_back, files_and_callbacks_are_not_repeated, names_with_the_time_are_kept,
          edits_stop_it, what_is_lost_stops_it, a_late_error_keeps_the_trials,
          saved_work_may_be_skipped, a_skipped_call_is_explained, an_edit_between_calls_stops_it,
          later_trials_are_not_seen, killed_subprocesses_give_no_result,
