@@ -82,6 +82,7 @@ class Conflicts:
                  warn_once: Callable[[str, str], None],
                  on_conflict: Callable[[list[str]], None] | None) -> None:
         self._study = study
+        self._call = call
         self._snapshot = call.snapshot
         self._code = ObjectiveCode(function, call.objective_uses)
         self._variables = SharedVariables(call.objective_uses, self._code, call.snapshot)
@@ -105,6 +106,11 @@ class Conflicts:
     @property
     def allows_overlap(self) -> bool:
         return self._on_conflict is None or not (self.is_taking_turns or self._has_head_start)
+
+    @property
+    def is_saved(self) -> bool:
+        """Whether no trial was using a variable during the last snapshot."""
+        return not self._call.stored.get("in_use")
 
     def begin(self, call: objective.Call) -> TrialProfile:
         self.running.add(profile := TrialProfile(call))

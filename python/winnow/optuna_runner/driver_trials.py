@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 from winnow._program import WinnowError
 from winnow._reads import ReadObserver
 from winnow._sweep_driver import SweepDriver
-from winnow.optuna_runner import agent, codec, objective, server
+from winnow.optuna_runner import agent, codec, objective, server, termination
 from winnow.optuna_runner.attempts import Appends, kill_subprocesses, reusing_directories
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.state import SweepDirectory
@@ -178,7 +178,8 @@ def on_interrupt(sweep: SweepDriver, action: Callable[[], None]) -> Iterator[Non
             signal.signal(signal.SIGINT, previous)
 
 
-def _call(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> int:
+def _call(trial: DriverTrial, output: server.Output, sweep: SweepDriver,
+          on_end: Callable[[], object]) -> int:
     def interrupt() -> None:
         trial.note_interrupt()
         if trial.is_cut_short:
@@ -189,15 +190,17 @@ def _call(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> int:
     with output.interruptible(trial.delegate), on_interrupt(sweep, interrupt):
         trial.begin(is_alone=True)
         trial.run()
+    on_end()
     return trial.finish(got_signal=sweep.interrupted)
 
 
-def _serve(trial: DriverTrial, output: server.Output, sweep: SweepDriver) -> None:
+def _serve(trial: DriverTrial, output: server.Output, sweep: SweepDriver,
+           on_end: Callable[[], object]) -> None:
     delegate = trial.delegate
     try:
         with trial.unless_stopped():
             with delegate.entered(), output.logged(delegate):
-                status = _call(trial, output, sweep)
+                status = _call(trial, output, sweep, on_end)
             delegate.send_status(status)
     except KeyboardInterrupt:
         trial.explain_interrupt()
@@ -213,7 +216,9 @@ def in_sequence(shared: DriverTrials, listener: socket.socket, sweep: SweepDrive
         while sweep.wait_for(listener.fileno()):
             if (delegate := server.accept(listener, sweep.id)) is None:
                 continue
-            with delegate.connection:
-                _serve(trial := DriverTrial(shared, delegate), output, sweep)
-            if trial.entry["result"]:
-                yield trial.entry
+            with contextlib.ExitStack() as until_accepted:
+                with delegate.connection:
+                    _serve(trial := DriverTrial(shared, delegate), output, sweep,
+                           lambda: until_accepted.enter_context(termination.delayed()))
+                if trial.entry["result"]:
+                    yield trial.entry

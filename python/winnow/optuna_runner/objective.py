@@ -8,7 +8,6 @@ import functools
 import json
 import os
 import random
-import signal
 import sys
 import threading
 import traceback
@@ -24,7 +23,7 @@ from winnow._names import builtin_value, choice_key, escape_name
 from winnow._optuna_import import parameter_spec
 from winnow._program import WinnowError
 from winnow._reads import ReadObserver
-from winnow.optuna_runner import agent, sweep_file
+from winnow.optuna_runner import agent, sweep_file, termination
 from winnow.optuna_runner.codec import RESULT_TAG, Codec
 from winnow.optuna_runner.script import user_traceback
 from winnow.optuna_runner.state import SweepDirectory, user_modules
@@ -294,7 +293,7 @@ class Call:
                 raise
             # A handler of SIGTERM may exit; the agent then decides whether to retry.
             if isinstance(error, KeyboardInterrupt) or (
-                    isinstance(error, SystemExit) and callable(signal.getsignal(signal.SIGTERM))):
+                    isinstance(error, SystemExit) and termination.is_handled_by_script()):
                 raise
             self._state = TrialState.FAIL
             self._outcome = _failure(error, self._arguments["catch"], self._codec)

@@ -26,7 +26,8 @@ from optuna.trial import TrialState
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
-from winnow.optuna_runner import codec, objective, seeds, server, sweep_file, syscalls, variables
+from winnow.optuna_runner import (codec, objective, seeds, server, sweep_file, syscalls,
+                                  termination, variables)
 from winnow.optuna_runner.attempts import Appends
 from winnow.optuna_runner.conflicts import ALTERNATIVES, Conflicts, readable
 from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
@@ -156,6 +157,10 @@ class OptimizeCall:
         timed_out = self._seconds_left() <= 0 and (
             self._count > 0 or self._arguments["timeout"] <= 0)
         return bool(timed_out or self._study._stop_flag or self.error is not None)
+
+    def _is_interrupted(self) -> bool:
+        return termination.is_requested() or (
+            self._process is not None and self._process.interrupted)
 
     def _stop_reason(self) -> str:
         if self.error is not None:
@@ -549,8 +554,9 @@ class OptimizeCall:
         for trial in process.trials(known, is_urgent, watch_timeout):
             entry = None if trial.number in sweep.seen else self._entry(trial)
             if entry is not None:
-                sweep.files.add_result(entry)
-                self._accept(entry, sweep)
+                with termination.delayed():
+                    sweep.files.add_result(entry)
+                    self._accept(entry, sweep)
             self._stop_if_over(process, sweep.files)
             sweep.files.finish_callbacks(trial.number)
 
@@ -644,7 +650,7 @@ class OptimizeCall:
             self._share_attrs(files)
         if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential:
             self._warnings.warn("attrs", ["study.user_attrs"], reference)
-        self._save(is_last=self._process is not None and self._process.interrupted)
+        self._save(is_last=self._is_interrupted())
         files.unmark(mark)
         self._progress.update(time.monotonic() - self._started, self._study)
 
@@ -683,8 +689,8 @@ class OptimizeCall:
 
     def _handle_callback_error(self, error: BaseException | None, files: SweepDirectory,
                                mark: str) -> None:
-        # Ctrl-C also reaches the programs that a callback has started.
-        if error is not None and self._process is not None and self._process.interrupted:
+        # The signal also reaches the programs that a callback has started.
+        if error is not None and self._is_interrupted():
             raise KeyboardInterrupt from error
         if isinstance(error, KeyboardInterrupt):  # The callback's own way to end the script.
             self._save(is_last=True)

@@ -20,7 +20,7 @@ from multiprocessing.connection import wait
 from typing import Any
 
 from winnow._sweep_driver import SweepDriver
-from winnow.optuna_runner import agent, server
+from winnow.optuna_runner import agent, server, termination
 from winnow.optuna_runner.attempts import kill_subprocesses
 from winnow.optuna_runner.conflicts import Conflicts, TrialProfile
 from winnow.optuna_runner.driver_trials import DriverTrial, DriverTrials, Entries, on_interrupt
@@ -115,6 +115,10 @@ class _Threads:
         self._waiting: list[threading.Event] = []
         self._alarm, self._waker = socket.socketpair()
 
+    @property
+    def _is_interrupted(self) -> bool:
+        return self._sweep.interrupted or termination.is_requested()
+
     def _wake(self, *_: object) -> None:
         with contextlib.suppress(OSError):  # A stopped trial may outlast the sweep.
             self._waker.send(b"+")
@@ -139,7 +143,7 @@ class _Threads:
             yield trial.entry
 
     def _finish(self, trial: _ThreadTrial) -> Entries:
-        if trial.is_told and trial.delegate.is_stopped() and not self._sweep.interrupted:
+        if trial.is_told and trial.delegate.is_stopped() and not self._is_interrupted:
             notify(f"trial {self._shared.files.name}/{trial.index} was stopped during its "
                    "callbacks, so only the study has its result")
         with trial.context.entered(), trial.unless_stopped():
@@ -151,7 +155,7 @@ class _Threads:
             trial.delegate.send_status(status)
         self._running.remove(trial)
         # Otherwise it runs again, so no snapshot may have its changes.
-        if trial.entry["result"] or not self._sweep.interrupted:
+        if trial.entry["result"] or not self._is_interrupted:
             self._conflicts.running.remove(trial.profile)
         trial.close()
         agent.flush_output()
@@ -227,6 +231,11 @@ class _Threads:
             if trial.future.done():
                 yield from self._finish(trial)
 
+    def _can_resume(self) -> bool:
+        """If the script ended now. Otherwise the running trials may soon make that possible."""
+        return not self._running or (
+            self._conflicts.is_saved and not any(one.is_told for one in self._running))
+
     def entries(self) -> Entries:
         while self._wait():
             while self._waiting:
@@ -236,7 +245,10 @@ class _Threads:
                 if trial.future.done() and (trial.is_told or not trial.is_cut_short):
                     yield from self._finish(trial)
             self._check_stops()
-            yield from self._start_queued()
+            if not termination.is_requested():
+                yield from self._start_queued()
+            elif self._can_resume():
+                return
         yield from self._finish_callbacks()
 
     def _wait_for_stop(self, delegate: server.DelegatedTrial) -> None:
@@ -272,4 +284,5 @@ def in_threads(shared: DriverTrials, listener: socket.socket, sweep: SweepDriver
                conflicts: Conflicts, call_back: CallBack | None) -> Entries:
     with contextlib.closing(_Threads(shared, listener, sweep, conflicts, call_back)) as threads:
         with on_interrupt(sweep, threads.note_interrupt):
-            yield from threads.entries()
+            with termination.delayed(threads.note_interrupt):
+                yield from threads.entries()

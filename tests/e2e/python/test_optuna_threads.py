@@ -245,6 +245,28 @@ def a_kill_in_a_callback_stops_a_resume(lab):
     equal(states(lab), ["finished"] * 4)
 
 
+def sigterm_waits_for_callbacks(lab):
+    for name, n_jobs, options in ("one", 1, []), ("threads", 2, []), ("workers", 1, ["--slots=2"]):
+        write(lab, f"""
+            import multiprocessing, signal
+            handled = []
+            def record(study, trial):
+                if trial.number == 0:  # A fork keeps the default action.
+                    child = multiprocessing.get_context("fork").Process(target=signal.pause)
+                    child.start()
+                    while child.is_alive(): child.terminate(), child.join(0.1)
+                if trial.number == 2:
+                    os.kill(os.getpid(), signal.SIGTERM)
+                    time.sleep(0.3)
+                handled.append(trial.number)
+            optuna.create_study().optimize(lambda _: 0, 8, n_jobs={n_jobs}, callbacks=[record])
+            print(*sorted(handled))
+        """)
+        tune(lab, *options, status=-15)
+        equal(tune(lab, *options)[1], "0 1 2 3 4 5 6 7\n", name)
+        equal(states(lab), ["finished"] * 8)
+
+
 def a_stopped_trial_leaves_the_others_alone(lab):
     for setup, ended in ("", "12"), ("pool = multiprocessing.get_context('fork').Pool(1)", "012"):
         write(lab, f"""
@@ -308,4 +330,4 @@ else:
          interrupted_subprocesses_run_again, a_shared_seed_is_named,
          a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
-         callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once)
+         callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once, sigterm_waits_for_callbacks)
