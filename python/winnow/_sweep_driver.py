@@ -158,6 +158,7 @@ class SweepDriver:
         self._signalled_at = 0.0
         self.interrupted = False
         self.handles_interrupts = False
+        self.lets_trials_finish = True  # After the first Ctrl-C.
 
     def __enter__(self) -> SweepDriver:
         executable = program()
@@ -256,8 +257,9 @@ class SweepDriver:
 
     def _interrupt(self) -> None:
         time.sleep(max(0.0, self._signalled_at + SIGNAL_GAP_S - time.monotonic()))
-        self._child.send_signal(signal.SIGINT)
-        self._signals_sent += 1
+        counts_twice = self._signals_sent == 0 and not self.lets_trials_finish
+        self._child.send_signal(signal.SIGTERM if counts_twice else signal.SIGINT)
+        self._signals_sent += 2 if counts_twice else 1
         self._signalled_at = time.monotonic()
 
     def _forward_interrupts(self) -> None:

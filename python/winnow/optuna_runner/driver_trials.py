@@ -125,9 +125,10 @@ class DriverTrial:
         """In the main thread, which has by then handled any Ctrl-C that killed one."""
         self._reaped = resource.getrusage(resource.RUSAGE_CHILDREN)
 
-    def note_interrupt(self) -> None:
+    def note_interrupt(self) -> bool:
         """Ctrl-C lets a trial finish, unless it may have killed the trial's subprocesses too."""
         self.is_cut_short |= self._has_subprocesses()
+        return self.is_cut_short
 
     def explain_interrupt(self) -> None:
         if self.is_cut_short:
@@ -161,13 +162,16 @@ class DriverTrial:
 
 
 @contextlib.contextmanager
-def on_interrupt(sweep: SweepDriver, action: Callable[[], None]) -> Iterator[None]:
-    """Calls it after the sweep's own handler of Ctrl-C."""
+def on_interrupt(sweep: SweepDriver, note: Callable[[], bool],
+                 raises: bool = False) -> Iterator[None]:
+    """Calls `note` at Ctrl-C. It returns whether no running trial can finish."""
     previous: Any = signal.getsignal(signal.SIGINT)
 
     def handle(number: int, frame: Any) -> None:
+        sweep.lets_trials_finish = not note()
         previous(number, frame)
-        action()
+        if raises and not sweep.lets_trials_finish:
+            raise KeyboardInterrupt
 
     if sweep.handles_interrupts:
         signal.signal(signal.SIGINT, handle)
@@ -180,16 +184,12 @@ def on_interrupt(sweep: SweepDriver, action: Callable[[], None]) -> Iterator[Non
 
 def _call(trial: DriverTrial, output: server.Output, sweep: SweepDriver,
           on_end: Callable[[], object]) -> int:
-    def interrupt() -> None:
-        trial.note_interrupt()
-        if trial.is_cut_short:
-            raise KeyboardInterrupt
-
     if (status := trial.skip()) is not None:
         return status
-    with output.interruptible(trial.delegate), on_interrupt(sweep, interrupt):
-        trial.begin(is_alone=True)
-        trial.run()
+    with output.interruptible(trial.delegate):
+        with on_interrupt(sweep, trial.note_interrupt, raises=True):
+            trial.begin(is_alone=True)
+            trial.run()
     on_end()
     return trial.finish(got_signal=sweep.interrupted)
 

@@ -27,7 +27,7 @@ def _terminate() -> None:
 class _Delay:
     """The signal handler."""
 
-    def __init__(self, on_request: Callable[[], None]) -> None:
+    def __init__(self, on_request: Callable[[], object]) -> None:
         self._on_request = on_request
         self.is_requested = False
 
@@ -60,7 +60,7 @@ os.register_at_fork(after_in_child=_restore_default)
 
 
 @contextlib.contextmanager
-def delayed(on_request: Callable[[], None] = lambda: None) -> Iterator[None]:
+def delayed(on_request: Callable[[], object] = lambda: None) -> Iterator[None]:
     """In the main thread. It leaves the script's own handler alone."""
     delay = _Delay(on_request)
     if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL:

@@ -123,10 +123,11 @@ class _Threads:
         with contextlib.suppress(OSError):  # A stopped trial may outlast the sweep.
             self._waker.send(b"+")
 
-    def note_interrupt(self) -> None:
-        for trial in self._running:
-            trial.note_interrupt()
+    def note_interrupt(self) -> bool:
+        """Returns whether it cuts all running trials short."""
+        cut_short = [trial.note_interrupt() and not trial.is_told for trial in self._running]
         self._wake()
+        return bool(cut_short) and all(cut_short)
 
     def _start(self, trial: _ThreadTrial) -> Entries:
         with trial.context.entered(), trial.unless_stopped():
