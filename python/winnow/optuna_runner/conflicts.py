@@ -41,8 +41,8 @@ IDLE_CHECKS_MAX = 2
 # A cache is full after fewer rounds of trials.
 ROUNDS_MAX = 10
 SILENT_WAIT_S = 5.0
-ALTERNATIVES = ("To run them at once, pass --slots N for processes with their own variables, or "
-                "--threads to share them as under Optuna")
+ALTERNATIVES = ("--slots N runs them at once, in processes with their own variables. --threads "
+                "does so as under Optuna, where they can get each other's results")
 
 
 class TrialProfile:
@@ -98,6 +98,9 @@ class Conflicts:
         self._rounds = 0  # Successive ones with a conflict.
         self._round_began = -math.inf
         self._raced: dict[int, set[str]] = {}  # By the trial's number.
+        if on_conflict is None and (names := readable(self._variables.overwritten)):
+            warn_once(f"forced {names}", f"the objective sets and then reads {names}, so with "
+                      "--threads, trials can get each other's results. --slots N avoids that")
 
     @property
     def is_taking_turns(self) -> bool:

@@ -163,9 +163,10 @@ class Driver:
             self.run.save()
         if obstacle := self._known_obstacle():
             raise obstacle
-        if self.run.record["calls"] and not self.options.quiet:
+        self.is_resumed = bool(self.run.record["calls"])
+        if self.is_resumed and not self.options.quiet:
             notify(f"resuming the unfinished run of '{self.argv[0]}'; --new starts again")
-        for name in self.run.changed_environment() if self.run.record["calls"] else ():
+        for name in self.run.changed_environment() if self.is_resumed else ():
             notify(f"the environment variable {name} has changed since the interrupted run, whose "
                    "trials are kept; if that affects their results, use --new")
         self._studies = ResumedStudies(

@@ -30,11 +30,11 @@ class Place(enum.Enum):
 
 def explain_options(driver: Driver, n_jobs: int) -> None:
     options = driver.options
-    if options.is_default and n_jobs == 1 and not options.quiet:
+    gives_tips = options.is_default and not options.quiet and not driver.is_resumed
+    if gives_tips and n_jobs == 1:
         driver.warn_once("slots", "trials run one at a time, as under Optuna; --slots N runs them "
                          "in parallel")
-    elif options.is_default and options.uses_driver and not (
-            options.quiet or options.forces_threads):
+    elif gives_tips and options.uses_driver and not options.forces_threads:
         driver.warn_once("threads", "n_jobs runs trials in threads, as under Optuna; --slots N "
                          "uses processes, which is faster for Python code")
     if options.keeps_files and not options.quiet:

@@ -433,7 +433,7 @@ class OptimizeCall:
 
     def _explain_conflicts(self, names: list[str]) -> None:
         self._driver.warn_once(f"conflicts {readable(names)}", (
-            f"trials use {readable(names)} while it changes, so they run one at a time despite "
+            f"trials change {readable(names)} while they work, so they run one at a time despite "
             f"n_jobs. {ALTERNATIVES}"))
 
     def _note_conflicts(self, names: list[str]) -> None:
@@ -492,7 +492,9 @@ class OptimizeCall:
     def _capacity_options(self) -> list[str]:
         if self._is_sequential:
             edited = ["--set=run.parallel=1"] if self._record.get("conflicts") else []
-            return ["--slots=1", *edited] if self._options.is_default else edited
+            # The sweep would otherwise keep the CPUs of its threads.
+            own = ["--slots=1", "--cpus=1"] if edited else ["--slots=1"]
+            return own + edited if self._options.is_default else edited
         # Threads that wait for a GPU or a server may outnumber the CPUs.
         count = thread_count(self._arguments["n_jobs"])
         return [f"--slots={count}", f"--cpus={count}"] if self._place is Place.DRIVER else []

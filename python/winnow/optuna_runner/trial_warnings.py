@@ -31,8 +31,9 @@ _TEXTS = {
     "attrs": "the objective reads {}, which changes while trials run, so trial {} and others may "
              "see old values. Use --slots 1 on this machine",
     "outputs": "the objective changes {}, but trial {} runs in another process, so the script does "
-               "not see that. Use --new {for_driver} with an empty study, or return numbers with "
-               "trial.set_user_attr and models in a file for each trial",
+               "not see that. If it needs those changes, use --new {for_driver} with an empty "
+               "study, or return numbers with trial.set_user_attr and models in a file for each "
+               "trial",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "

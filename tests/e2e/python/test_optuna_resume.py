@@ -465,7 +465,7 @@ def lost_variables_are_named_again(lab):
         print(results[1])
     """)
     for slots in "21":
-        equal(tune(lab, "--slots", slots, status=1)[2].count("Use --new --slots 1"), 1)
+        equal(tune(lab, "--slots", slots, status=1)[2].count("use --new --slots 1"), 1)
     equal(tune(lab, "--new", "--slots", "1")[1], "1\n")
 
 

@@ -116,7 +116,7 @@ def forced_threads_stop_after_a_kill(lab):
     """)
     assert "one at a time despite n_jobs" in tune(lab, status=130)[2]
     assert "--threads" in tune(lab, "--threads", "--slots=2", status=2)[2]
-    tune(lab, "--threads", status=-9)
+    assert "sets and then reads 'rate'" in tune(lab, "--threads", status=-9)[2]
     check_stop(lab, "'rate")
     tune(lab, "--threads", "--study-only")
     equal(states(lab), ["finished"] * 6)
@@ -154,7 +154,7 @@ def interrupted_subprocesses_run_again(lab):
         study.optimize(objective, n_trials=3, n_jobs=2, callbacks=[lambda *_: None])
         print([trial.value for trial in study.trials])
     """)
-    tune(lab, status=130)
+    assert "waiting for" not in tune(lab, status=130)[2]
     wait_for("the end of the subprocesses", lambda: not any(
         os.path.exists(f"/proc/{pid}/cwd") for pid in lab.lines("work/children")))
     equal(tune(lab)[1], "[7.0, 7.0, 7.0]\n")
