@@ -37,6 +37,7 @@ static const struct abbreviation {
     { "models", "--message", "--m" },
     { "models", "--page", "--p" },
     { "models", "--require", "--r" },
+    { "optuna", "--time", "--t" },
     { "plan", "--rules", "--r" },
     { "plan", "--seeds", "--se" },
     { "plan", "--trials", "--t" },
