@@ -3,23 +3,26 @@
 the hash of their variable covers only their type."""
 from __future__ import annotations
 
+import io
+import os
 import sys
+import tempfile
 import weakref
 from collections.abc import Callable, Container
 from typing import Any
 
 from winnow._dependencies import Dependencies, unique_name
-from winnow._digest import ARRAY_BYTES_MAX, Digester, dataset_library
+from winnow._digest import Digester, dataset_library
 from winnow._inspection import guarded
 
-# Of a value in a sparse matrix, with its index.
-ENTRY_BYTES = 8
+# Of the features, about this many values are read.
+ENTRIES_MAX = 1 << 20
 
 # By name, functions that return the part, or None or an error if it is not available.
 Parts = dict[str, Callable[[], Any]]
 
-# LightGBM frees the features when a trial builds the dataset.
-_first_seen: weakref.WeakKeyDictionary[Any, str | None] = weakref.WeakKeyDictionary()
+# Whether LightGBM still had the features, which it frees when it builds a dataset, and their hash.
+_first_seen: weakref.WeakKeyDictionary[Any, tuple[bool, str | None]] = weakref.WeakKeyDictionary()
 
 
 def _digest(read: Callable[[], Any]) -> str | None:
@@ -28,7 +31,14 @@ def _digest(read: Callable[[], Any]) -> str | None:
 
 
 def _sampled_rows(rows: int, entries: int) -> list[int]:
-    return list(range(0, rows, entries * ENTRY_BYTES // ARRAY_BYTES_MAX + 1))
+    return list(range(0, rows, entries // ENTRIES_MAX + 1))
+
+
+def _saved_by(save: Callable[[str], object]) -> bytes:
+    """The file has no name, and bypasses `open`, so that it does not count as the script's."""
+    with io.FileIO(os.open(tempfile.gettempdir(), os.O_TMPFILE | os.O_RDWR)) as file:
+        save(f"/proc/self/fd/{file.fileno()}")
+        return file.readall()
 
 
 def _as_built(column: Any) -> Any:
@@ -36,12 +46,21 @@ def _as_built(column: Any) -> Any:
     return None if column is None else sys.modules["numpy"].asarray(column, "float32").ravel()
 
 
+def _lightgbm_bins(dataset: Any) -> bytes | None:
+    count = dataset.num_data()  # It raises unless the dataset is built.
+    rows = _sampled_rows(count, count * dataset.num_feature())
+    splits_queries = len(rows) < count and dataset.group is not None
+    return None if splits_queries else _saved_by(dataset.subset(rows)._dump_text)
+
+
 def _lightgbm_parts(dataset: Any) -> Parts:
     """It must not be built here, because trials may pass other parameters for that."""
     if dataset not in _first_seen:
-        _first_seen[dataset] = _digest(lambda: dataset.data)
-    return {"features": lambda: _first_seen[dataset],
-            "columns": lambda: None if _first_seen[dataset] else dataset.get_feature_name(),
+        is_raw = dataset.data is not None
+        _first_seen[dataset] = is_raw, _digest(
+            lambda: dataset.data if is_raw else _lightgbm_bins(dataset))
+    is_raw, features = _first_seen[dataset]
+    return {"features" if is_raw else "binned features": lambda: features,
             "labels": lambda: _as_built(dataset.label),
             "weights": lambda: _as_built(dataset.weight)}
 
@@ -58,8 +77,15 @@ def _xgboost_parts(matrix: Any) -> Parts:
 
 
 def _catboost_parts(pool: Any) -> Parts:
-    rows = _sampled_rows(pool.num_row(), pool.num_row() * pool.num_col())
-    return {"features": lambda: pool.slice(rows).get_features(), "columns": pool.get_feature_names,
+    def features() -> Any:
+        sample = pool.slice(_sampled_rows(pool.num_row(), pool.num_row() * pool.num_col()))
+        if not sample.is_quantized():
+            if not pool.get_cat_feature_indices():
+                return sample.get_features()
+            sample.quantize()  # CatBoost returns no values of such a pool.
+        return _saved_by(sample.save_quantization_borders)
+
+    return {"features": features, "columns": pool.get_feature_names,
             "labels": pool.get_label, "weights": pool.get_weight}
 
 

@@ -18,18 +18,20 @@ import xgboost  # noqa: E402
 import winnow  # noqa: E402
 
 QUIET = {"verbose": -1}
+SMALL = {"iterations": 2, "verbose": False, "allow_writing_files": False}
 # How to make a dataset, and how to train with it.
 LIBRARIES = {
     "Dataset": (lightgbm.Dataset, lambda data: lightgbm.train(QUIET, data, 2)),
     "DMatrix": (xgboost.DMatrix, lambda data: xgboost.train({}, data, 2)),
     "QuantileDMatrix": (xgboost.QuantileDMatrix, lambda data: xgboost.train({}, data, 2)),
-    "Pool": (catboost.Pool, lambda data: catboost.CatBoost(
-        {"iterations": 2, "verbose": False, "allow_writing_files": False}).fit(data)),
+    "Pool": (catboost.Pool, lambda data: catboost.CatBoost(SMALL).fit(data)),
+    "categories": (lambda x, y, weight: catboost.Pool(x.assign(c="c"), y, ["c"], weight=weight),
+                   lambda data: catboost.CatBoost(SMALL).fit(data)),
     "built": (lambda *data, **more: lightgbm.Dataset(*data, **more, params=QUIET).construct(),
               lambda data: lightgbm.train(QUIET, data, 2)),
 }
 EDITS = {
-    "features": lambda table: table.assign(a=table.a * 2),
+    "features": lambda table: table.assign(a=table.a[::-1].to_numpy() * 2),
     "labels": lambda table: table.assign(y=-table.y),
     "weights": lambda table: table.assign(w=table.w + 1),
     "columns": lambda table: table.assign(b=table.a ** 2),
@@ -58,8 +60,7 @@ def check_minimize(lab):
         home = lab.path(library)
         equal([count_trials(home, library, table) for _ in range(2)], [2, 0], library)
         for part, edit in EDITS.items():
-            if (library, part) != ("built", "features"):
-                equal(count_trials(home, library, edit(table)), 2, f"{library} {part}")
+            equal(count_trials(home, library, edit(table)), 2, f"{library} {part}")
 
 
 def check_optuna(lab):
@@ -67,18 +68,19 @@ def check_optuna(lab):
         import lightgbm
         table = np.loadtxt("../data.csv")
         data = lightgbm.Dataset(table[:, :1], table[:, 1])
+        built = lightgbm.Dataset(table[:, :1], table[:, 1], params={"verbose": -1}).construct()
         del table
         def objective(trial):
             if call == 1: interrupt("once")
-            return lightgbm.train({"verbose": -1}, data, 2).num_trees()
+            return sum(lightgbm.train({"verbose": -1}, one, 2).num_trees() for one in (data, built))
         for call in 0, 1:
             optuna.create_study().optimize(objective, n_trials=2)
     """)
     table = numpy.random.default_rng(0).random((200, 2))
     numpy.savetxt(lab.path("data.csv"), table)
     tune(lab, status=130)
-    numpy.savetxt(lab.path("data.csv"), table * [2, 1])
-    check_stop(lab, "'data (features)' changed")
+    numpy.savetxt(lab.path("data.csv"), numpy.c_[table[::-1, 0], table[:, 1]])
+    check_stop(lab, "'data (features)'", "'built (binned features)'")
     numpy.savetxt(lab.path("data.csv"), table)
     tune(lab)
 
