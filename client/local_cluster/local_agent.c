@@ -47,7 +47,7 @@ static bool report_undelivered(const struct local_workers *self)
     if (left.results + left.files > 0) {
         AUTO_FREE char *line = mem_printf(
             "some %s are not stored yet, and wait in '%s'; to store them, run the same "
-            "command again once there is space",
+            "command again (if the disk is full, free some space first)",
             left.results == 0 ? "files"
             : left.files == 0 ? "results"
                               : "results and files",

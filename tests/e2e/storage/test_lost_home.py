@@ -58,7 +58,7 @@ def start_waiting_sweep(lab):
 def ends_with_one_message(lab, command):
     equal(command.wait(), 1, command.err())
     equal(command.err().splitlines()[-1].count("no winnow home"), 0, command.err())
-    assert "there is space" not in command.err(), command.err()
+    assert "free some space" not in command.err(), command.err()
     equal(command.err().count(f"winnow: the home '{lab.home}' {GONE}"), 1, command.err())
     wait_for("the trial's end", lambda: not process_alive(int(lab.read("pid"))))
 
