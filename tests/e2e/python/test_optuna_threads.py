@@ -115,7 +115,7 @@ def forced_threads_stop_after_a_kill(lab):
         optuna.create_study().optimize(objective, n_trials=6, n_jobs=2)
     """)
     assert "one at a time despite n_jobs" in tune(lab, status=130)[2]
-    assert "--threads" in tune(lab, "--threads", "--slots=2", status=2)[2]
+    lab.fails("optuna", "--threads", "--slots=2", PYTHON, "work/tune.py", says="--threads")
     assert "sets and then reads 'rate'" in tune(lab, "--threads", status=-9)[2]
     check_stop(lab, "'rate")
     tune(lab, "--threads", "--study-only")
