@@ -30,7 +30,8 @@ void agent_send(struct agent *agent, uint8_t *data, size_t len)
         return;
     }
     enum err_code code = transport_send(agent->transport, agent->peer, data, len);
-    if (code != ERR_OK) {
+    /* The transport itself reports a peer that has gone, and reports are sent again. */
+    if (code != ERR_OK && code != ERR_NOTFOUND) {
         log_warn("send.failed", "reason=\"%s\"", err_text(code));
     }
 }
