@@ -39,8 +39,16 @@ class TrialTraceback(Exception):
     """Carries the traceback of an exception in a trial."""
 
 
+def _line_start() -> str:
+    """A progress bar of tqdm leaves its line unfinished, and draws it again when it advances."""
+    bars = getattr(sys.modules.get("tqdm.std"), "tqdm", None)
+    if not getattr(bars, "_instances", None):
+        return ""
+    return "\r\x1b[K" if os.isatty(2) else "\n"
+
+
 def notify(message: str) -> None:
-    print(f"winnow: {message}\n", end="", file=sys.stderr, flush=True)
+    print(f"{_line_start()}winnow: {message}\n", end="", file=sys.stderr, flush=True)
 
 
 class _ImportHook:
