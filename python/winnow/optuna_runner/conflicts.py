@@ -169,10 +169,12 @@ class Conflicts:
     def _has_used(self, name: str, position: Position) -> bool:
         return self._variables[name].may_be_changed_by(self._code.symbols_at(position)[0])
 
-    def in_use(self) -> set[str]:
-        """The variables of the snapshot that a trial without a result may have changed."""
+    def in_use(self, ending: objective.Call | None) -> set[str]:
+        """The variables of the snapshot that a trial without a result may have changed. `ending`
+        is about to get one."""
         self._note_changes()
         return {self._variables[name].saved_as for profile, position in self._positions().items()
+                if profile.call is not ending
                 for name in profile.changed if not position or self._has_used(name, position)}
 
     def _is_read_back(self, name: str, profile: TrialProfile) -> bool:

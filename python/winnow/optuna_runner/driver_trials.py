@@ -30,10 +30,12 @@ Entries = Generator[dict[str, Any], None, None]
 
 class DriverTrials:
     """What the trials of one sweep share. `seen` has the indexes of those that have a result, and
-    `origin` is the monotonic time at which the call of optimize began."""
+    `origin` is the monotonic time at which the call of optimize began. `before_result` gets the
+    index and call of a trial that the study is about to be told of."""
 
     def __init__(self, driver: Driver, study: Any, arguments: dict[str, Any], job: dict[str, Any],
-                 files: SweepDirectory, writer: StudyWriter, seen: set[int], origin: float) -> None:
+                 files: SweepDirectory, writer: StudyWriter, seen: set[int], origin: float,
+                 before_result: Callable[[int, objective.Call], None]) -> None:
         self.driver = driver
         self.study = study
         self.arguments = arguments
@@ -42,6 +44,7 @@ class DriverTrials:
         self.writer = writer
         self.seen = seen
         self.origin = origin
+        self.before_result = before_result
         self.codec = codec.Codec(arguments["func"])
         self.reads = ReadObserver(job.get("named", ()))
         self.started: set[int] = set()
@@ -106,11 +109,16 @@ class DriverTrial:
         self._call = objective.Call(study, trial_id, shared.arguments, shared.job, shared.codec)
 
     def run(self, on_return: Callable[[], None] = lambda: None) -> None:
+        def note_return() -> None:
+            """Later, winnow's own subprocesses may have ended too."""
+            self._reran_subprocesses = self._appends.may_have_unseen_repeats()
+            on_return()
+
         shared = self._shared
         with shared.driver.supervisor.running(shared.files, self.entry):
             with reusing_directories(shared.files.directory_journal(self.index)):
                 with self._appends.recording(shared.driver.open_files):
-                    self._call.run(shared.reads, on_return)
+                    self._call.run(shared.reads, note_return)
 
     @property
     def is_told(self) -> bool:
@@ -146,9 +154,10 @@ class DriverTrial:
         has reached the objective's thread, and may be the cause of an exception."""
         if not self.is_told:
             self._check_result(got_signal)
+            self._shared.before_result(self.index, self._call)
         result, ended = self._call.finish()
         result.update(details, warnings={"appended": self._appends.finish()},
-                      reran_subprocesses=self._appends.may_have_unseen_repeats())
+                      reran_subprocesses=self._reran_subprocesses)
         return self._store(result, ended)
 
     @contextlib.contextmanager

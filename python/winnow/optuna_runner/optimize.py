@@ -245,8 +245,16 @@ class OptimizeCall:
             "deferred": list(map(self._codec.pack_trial, self._deferred)),
             "generators": seeds.get_state() if self._keeps_generators else None}
 
-    def _in_use(self) -> set[str]:
-        return self._conflicts.in_use() if self._conflicts else set()
+    def _in_use(self, ending: objective.Call | None = None) -> set[str]:
+        return self._conflicts.in_use(ending) if self._conflicts else set()
+
+    def _prepare_snapshot(self, files: SweepDirectory, index: int, call: objective.Call) -> None:
+        """Callbacks would change the variables again."""
+        if not self._callbacks:
+            attrs = self._codec.pack_study(self._study) if self._is_in_memory else self._attrs
+            self._call.prepare(f"{files.name}/{index}",
+                               {**self._state(), "attrs": attrs != self._attrs and attrs},
+                               functools.partial(self._in_use, call))
 
     def _save(self, is_last: bool) -> None:
         with uninterrupted() if is_last else contextlib.nullcontext():
@@ -301,6 +309,8 @@ class OptimizeCall:
                 sweep.writer.write(index, self._codec.unpack_trial(packed))
         self._deferred = list(map(self._codec.unpack_trial, progress.get("deferred", [])))
         self._study._stop_flag |= progress.get("stop", False)
+        if attrs := progress.get("attrs"):
+            self._codec.set_study_attrs(self._study._storage, self._study._study_id, attrs)
         if progress.get("error") and self.error is None:
             self.error = self._codec.unpack_error(*progress["error"])
         if progress.get("generators"):
@@ -405,7 +415,8 @@ class OptimizeCall:
             if not sweep.job.get("delegates"):
                 self._place, self._keeps_generators = Place.REPLAY, False
             local = DriverTrials(self._driver, self._study, self._arguments, sweep.job, files,
-                                 sweep.writer, sweep.seen, self._started)
+                                 sweep.writer, sweep.seen, self._started,
+                                 functools.partial(self._prepare_snapshot, files))
             with self._completing_snapshot(local, sweep):
                 self._check_end(self._launch(sweep, local), files.name)
         sweep.writer.fail_running()

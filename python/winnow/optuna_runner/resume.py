@@ -8,12 +8,15 @@ import io
 import os
 from typing import TYPE_CHECKING, Any
 
+from optuna.trial import TrialState
+
 from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
 from winnow._dependencies import module_at_first_sight
 from winnow._digest import TimelessDigester
 from winnow._fingerprint import code_hashes, import_hashes
+from winnow._inspection import guarded
 from winnow._native_datasets import dataset_digests
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
@@ -29,6 +32,8 @@ if TYPE_CHECKING:
 
 # Ends the name of a snapshot from within a trial, which counts if that trial never runs again.
 _ABORTED = ".aborted"
+# Ends that of one from just before a trial gets its result, which counts if it has got that.
+_PREPARED = ".prepared"
 
 
 def _earlier_contents(call: dict[str, Any]) -> dict[str, bytes]:
@@ -55,6 +60,7 @@ class CallRecord:
         self._arguments = arguments
         self._callbacks = list(arguments["callbacks"] or ())
         self._new_names: list[NewTime] = []
+        self._is_prepared = False
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
@@ -209,18 +215,48 @@ class CallRecord:
                  "the setting": self._changed_settings(earlier, now["settings"])}
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
 
+    def _sweeps(self, call: dict[str, Any]) -> list[SweepDirectory]:
+        return [SweepDirectory(os.path.join(self._run.directory, name)) for name in call["sweeps"]]
+
+    def _results(self, call: dict[str, Any]) -> list[tuple[str, bool]]:
+        """The trials' names in the order of their results, and whether they have crashed."""
+        return [(f"{files.name}/{entry['index']}", "status" in entry)
+                for files in self._sweeps(call) for entry in files.results()]
+
+    def _ended_in_study(self, call: dict[str, Any]) -> set[str]:
+        """A storage gets a trial's result before winnow does. Others may fail an abandoned one."""
+        names = {trial.system_attrs.get(ORIGIN, "") for trial in all_trials(self._study)
+                 if trial.state in (TrialState.COMPLETE, TrialState.PRUNED)}
+        return {name for name in names if name.partition("/")[0] in call["sweeps"]}
+
+    def _settle_prepared_snapshot(self, call: dict[str, Any]) -> None:
+        path = self._snapshot_path(call)
+        if not os.path.exists(prepared := path + _PREPARED):
+            return
+        ended = {None, *dict(self._results(call)), *self._ended_in_study(call)}
+        if guarded(lambda: read_snapshot(prepared).get("ending") in ended, default=False):
+            os.replace(prepared, path)
+        else:
+            os.unlink(prepared)
+
+    def _unsaved_trials(self, call: dict[str, Any], progress: dict[str, Any]) -> list[str]:
+        """Those whose changes to variables, or whose callbacks' effects, the snapshot may lack."""
+        results = self._results(call)
+        names = [name for position, (name, has_crashed) in enumerate(results)
+                 if position >= progress["count"] and not has_crashed]
+        names += [f"{files.name}/{index}" for files in self._sweeps(call)
+                  for index in files.called_back()]
+        if progress["variables"]:
+            names += sorted(self._ended_in_study(call).difference(dict(results)))
+        return [name for name in names if name != progress.get("ending")]
+
     def _restore(self, earlier: dict[str, Any], path: str, progress: dict[str, Any]) -> None:
-        sweeps = [SweepDirectory(os.path.join(self._run.directory, name))
-                  for name in earlier["sweeps"]]
-        if any(files.has("variables") or files.has("callbacks") for files in sweeps):
+        if any(files.has("variables") or files.has("callbacks") for files in self._sweeps(earlier)):
             raise CannotResume("an earlier release of winnow saved the script's variables")
-        entries = (entry for files in sweeps for entry in files.results())
-        unhandled = [entry["index"] for position, entry in enumerate(entries)
-                     if position >= progress["count"] and "status" not in entry]
-        unhandled += [index for files in sweeps for index in files.called_back()]
-        if unhandled and (self._callbacks or progress["variables"]):
-            raise CannotResume(f"the script was killed at the end of trial {sweeps[-1].name}/"
-                               f"{unhandled[0]}, or in its callbacks")
+        if (self._callbacks or progress["variables"]) and (
+                unsaved := self._unsaved_trials(earlier, progress)):
+            raise CannotResume(f"the script was killed at the end of trial {unsaved[0]}, or in its "
+                               "callbacks")
         if not earlier["done"]:
             self._driver.resumed_files.check_generated(earlier.get("data", {}))
             named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0),
@@ -237,6 +273,8 @@ class CallRecord:
             return None
         earlier: dict[str, Any] = calls[index]
         notice = self._keep_earlier_names(earlier) if driver.is_exact else None
+        if not earlier["done"]:
+            self._settle_prepared_snapshot(earlier)
         path = self._snapshot_path(earlier)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
@@ -286,10 +324,25 @@ class CallRecord:
                 if (modified_time(path) or 0) >= self.stored["start"]]
             self._run.save()
 
-    def save(self, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
+    def _write(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
         self._driver.open_files.flush()
         self._driver.resumed_files.note_writes()
-        lost = self.snapshot.save(self._snapshot_path(self.stored), progress, is_last, in_use)
+        self.snapshot.save(path, progress, is_last, in_use)
+
+    def prepare(self, trial: str, progress: dict[str, Any], in_use: InUse) -> None:
+        """Saves the variables before the trial gets its result, so that no kill can leave the one
+        without the other. They must not change until the next `save`."""
+        self._write(self._snapshot_path(self.stored) + _PREPARED, {**progress, "ending": trial},
+                    False, in_use)
+        self._is_prepared = True
+
+    def save(self, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
+        path = self._snapshot_path(self.stored)
+        if self._is_prepared:
+            self.snapshot.move(path + _PREPARED, path, progress)
+        if is_last or not self._is_prepared:
+            self._write(path, progress, is_last, in_use)
+        self._is_prepared, lost = False, self.snapshot.obstacles()
         if any(names != self.stored.get(key, []) for key, names in lost.items()):
             self.stored.update(lost)
             self._run.save()

@@ -4,7 +4,8 @@ script gets all of it back, and no callback is called twice.
 
 The variables that they can reach are compared with their values at the start of optimize. The file
 has a pickle of each changed one, then a pickled index, and finally the offset of that. The
-pickles share their memo, so that an object in two variables stays one object.
+pickles share their memo, so that an object in two variables stays one object. A later index
+replaces an earlier one.
 """
 from __future__ import annotations
 
@@ -41,7 +42,7 @@ OBSTACLES = {"unpicklable": UNPICKLABLE, "in_use": IN_USE}
 # Returns the variables that trials without a result may have changed.
 InUse = Callable[[], set[str]]
 
-_CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
+CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
 
 
 def _overwrite(target: Any, source: Any) -> None:
@@ -113,11 +114,11 @@ class _Variable:
     def check(self) -> None:
         self._outline = outline(self.get())
         self.has_changed = self.has_changed or self.get() is not self.initial or (
-            not issubclass(type(self.initial), _CONSTANTS)
+            not issubclass(type(self.initial), CONSTANTS)
             and self.digest_of(self.initial) != self.digest)
 
     def restore(self, value: Any, is_in_place: bool) -> bool:
-        if is_in_place and not issubclass(type(value), _CONSTANTS):
+        if is_in_place and not issubclass(type(value), CONSTANTS):
             _overwrite(self.initial, value)
             return self.digest_of(self.initial) == self.digest_of(value)
         if self._location is not None:
@@ -155,9 +156,10 @@ class Snapshot:
                            for name in {**used.values, **used.locations}}
         # The resumed script makes these again, so they are saved by name.
         self._shared = {name: one.initial for name, one in self._variables.items()
-                        if not issubclass(type(one.initial), _CONSTANTS[:6])}
+                        if not issubclass(type(one.initial), CONSTANTS[:6])}
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
+        self._saved: dict[str, Any] = {}  # The last file's index of variables.
 
     def check(self) -> None:
         for variable in self._variables.values():
@@ -192,18 +194,28 @@ class Snapshot:
         # Threads have run on meanwhile.
         return {**saved, **dict.fromkeys(busy | in_use(), IN_USE)}
 
-    def save(self, path: str, progress: dict[str, Any], is_last: bool,
-             in_use: InUse) -> dict[str, list[str]]:
-        """Returns the changed variables for each of OBSTACLES."""
+    def _write_index(self, file: BinaryIO, progress: dict[str, Any]) -> None:
+        index = pickle.dumps({**progress, "variables": self._saved})
+        file.write(index + file.tell().to_bytes(OFFSET_BYTES, "big"))
+
+    def save(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
         with open(path + ".new", "wb") as file:
             # Before any trial, a check would only put off the one after the first.
-            is_due = is_last or progress["count"]
-            saved = self._write_changed(file, is_last, in_use) if is_due else {}
-            index = {**progress, "variables": saved}
-            file.write(pickle.dumps(index) + file.tell().to_bytes(OFFSET_BYTES, "big"))
+            is_due = is_last or progress["count"] or "ending" in progress
+            self._saved = self._write_changed(file, is_last, in_use) if is_due else {}
+            self._write_index(file, progress)
         os.replace(file.name, path)
+
+    def move(self, source: str, path: str, progress: dict[str, Any]) -> None:
+        """Gives the file that was saved last another name and a later progress."""
+        with open(source, "ab") as file:
+            self._write_index(file, progress)
+        os.replace(source, path)
+
+    def obstacles(self) -> dict[str, list[str]]:
+        """For each of OBSTACLES, the changed variables that the last file lacks."""
         return {key: [type(self._variables[name].initial).__name__ if name == "self" else name
-                      for name, entry in saved.items() if entry is reason]
+                      for name, entry in self._saved.items() if entry is reason]
                 for key, reason in OBSTACLES.items()}
 
     def _restore(self, unpickler: _Unpickler, name: str, digest: str, is_in_place: bool) -> None:

@@ -6,7 +6,7 @@
         RUN/backup-*/         the trials' files that a resumed script has changed
         RUN/HASH              the trials of a study at some moment
         RUN/SWEEP/            job, sweep.yaml, history.json, inputs.json, results, the study's
-                              latest attributes, the snapshot of its call, and marker files
+                              latest attributes, the snapshots of its call, and marker files
             directories/N     the directories that trial N has made
             appends-RUN_ID    what an unfinished trial has appended to files
             appends-script    the same for the script after an interruption

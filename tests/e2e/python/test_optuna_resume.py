@@ -455,6 +455,42 @@ def a_late_change_of_a_large_variable_comes_back(lab):
     """, interruptions=2)
 
 
+def kills_at_the_end_of_a_trial(lab):
+    """While the variables are saved, once the storage has the result, and once winnow has it."""
+    check_exact(lab, """
+        import logging
+        np.random.seed(1)
+        def kill(name):
+            if "winnow" in sys.modules and not os.path.exists(f"../{name}"):
+                os.mkdir(f"../{name}")
+                os.kill(os.getppid(), 9), os.kill(os.getpid(), 9)
+        class Seen(list):
+            def __reduce__(self):
+                if len(self) == 2: kill("saving")
+                return Seen, (list(self),)
+        class Storage(optuna.storages.JournalStorage):
+            def set_trial_state_values(self, trial_id, state, values=None):
+                done = super().set_trial_state_values(trial_id, state, values)
+                if trial_id == 2 and state.is_finished(): kill("told")
+                return done
+        def on_log(record):
+            if record.getMessage().startswith("Trial 0 finished"): kill(f"logged {len(seen)}")
+            return True
+        for name in "optuna.study.study", "optuna.study._optimize":
+            logging.getLogger(name).addFilter(on_log)
+        seen = Seen()
+        def objective(trial):
+            seen.append(np.random.rand())
+            trial.study.set_user_attr(f"trial {trial.number}", len(seen))
+            return seen[-1]
+        journal = Storage(optuna.storages.JournalFileStorage("s.journal"))
+        for storage, n_jobs in (journal, 1), (None, 2):
+            study = optuna.create_study(storage=storage, study_name=f"jobs {n_jobs}")
+            study.optimize(objective, n_trials=4 if storage else 1, n_jobs=n_jobs)
+            print(seen, study.user_attrs, [trial.value for trial in study.trials], np.random.rand())
+    """, interruptions=4)
+
+
 def lost_variables_are_named_again(lab):
     write(lab, """
         results = []
@@ -502,4 +538,4 @@ else:
          a_large_variable_is_not_copied, no_empty_directory_is_left,
          a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
          lost_variables_are_named_again, names_with_the_time_are_kept_in_objects,
-         modules_that_methods_import_count_if_used)
+         modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial)
