@@ -228,6 +228,36 @@ def only_the_files_of_trials_collide(lab):
               [0, count], errors)
 
 
+def scratch_variables_need_no_warning(lab):
+    script = """
+        scratch, read_later, inner, scores = {"x": 0}, {"x": 0}, {"x": 0}, {}
+        outer, total = {"inner": inner}, {"x": 0}
+        def objective(trial):
+            x = trial.suggest_float("x", 1, 2)
+            scratch.update(x=x)
+            read_later["x"] = outer["inner"]["x"] = scores[trial.number] = x
+            total["x"] += x
+            return sum(map(len, (scratch, read_later, outer, scores, total)))
+        optuna.create_study().optimize(objective, n_trials=2)
+        print(read_later, inner)
+    """
+    for options in (), OWN_PROCESSES:
+        errors = run(lab, script, *options).err
+        assert "objective changes 'outer', 'read_later', 'scores', 'total', but" in errors, errors
+
+
+def messages_do_not_join_a_progress_bar(lab):
+    errors = run(lab, """
+        seen = []
+        def objective(trial):
+            seen.append(1)
+            return 0
+        optuna.logging.set_verbosity(optuna.logging.ERROR)
+        optuna.create_study().optimize(objective, n_trials=1, show_progress_bar=True)
+    """).err
+    assert "0/1" in errors and "\nwinnow: the objective changes 'seen'" in errors, errors
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
@@ -236,4 +266,5 @@ else:
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
          optuna_runner.pruning, optuna_runner.interrupt, each_overwritten_file_is_named,
-         only_the_files_of_trials_collide)
+         only_the_files_of_trials_collide, scratch_variables_need_no_warning,
+         messages_do_not_join_a_progress_bar)
