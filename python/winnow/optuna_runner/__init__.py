@@ -20,5 +20,5 @@ at `optimize`. Optuna is imported only when the script imports it.
 | threads, thread_context, syscalls | Those of `n_jobs` |
 | conflicts, shared_variables, code_positions, process_state | Whether they may overlap |
 | objective, storages, agent | Any trial |
-| separate, history, replay | Trials outside the driver |
+| separate, history, replay, scratch_variables | Trials outside the driver |
 """
