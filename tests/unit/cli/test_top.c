@@ -106,8 +106,8 @@ static void test_trend(void **state)
     assert_int_equal(pace_within_budget(&paused, 925, 7, 100), 7);
     assert_int_equal(pace_within_budget(&paused, 925, 500, 40), 0);
     assert_int_equal(pace_within_budget(&paused, 925, 500, 0), 500);
-    /* One trial a second, with 100 ms between them, except for a pause of 5 s. */
-    const struct pace resumed = pace_make((int64_t[]){ 100, 1100, 7000, 8000 },
+    /* One trial a second, but the third is interrupted for 5 s. */
+    const struct pace resumed = pace_make((int64_t[]){ 100, 1100, 2100, 8000 },
                                           (int64_t[]){ 1000, 2000, 7900, 8900 }, 4);
     assert_true(pace_rate(&resumed, 8900) == 60);
     trend.pace.recent[0] = -1000000; /* a pause is none of its pace */
