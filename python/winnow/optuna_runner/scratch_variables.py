@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the global objects that only an objective uses, and that it sets before it reads them, as
-with `set_params` on an estimator. Nothing is lost if each process changes its own copy."""
+"""Finds the objects that an objective sets before it reads them, as with `set_params` on a global
+estimator. Trials lose nothing if each process changes its own copy, and neither does the script,
+unless it uses that object too."""
 from __future__ import annotations
 
 import gc
 import inspect
 import sys
 import types
+from collections.abc import Iterable
 from typing import Any
 
 from winnow._dependencies import GLOBAL_LOADS, instructions
@@ -47,29 +49,37 @@ def _has_other_names(value: Any) -> bool:
                               for one in scope.values()) > 1
 
 
-def _candidates(objective: Any) -> dict[str, Any]:
+def _is_private(objective: Any, name: str, value: Any) -> bool:
     script = user_frames(is_user_file)[-1]
-    if not inspect.isfunction(objective) or objective.__globals__ is not script.f_globals:
-        return {}
-    used = variables.dependencies(objective)
-    own = {name: value for name, value in used.values.items()
-           if name not in used.assigned and not issubclass(type(value), CONSTANTS)
-           and 0 < _load_count(objective.__code__, name) == _load_count(script.f_code, name)}
-    if not own:
-        return {}
-    code = ObjectiveCode(objective, used)
-    return {name: value for name, value in own.items()
-            if code.overwrites({name}) and not _has_other_names(value)}
+    return (inspect.isfunction(objective) and objective.__globals__ is script.f_globals
+            and 0 < _load_count(objective.__code__, name) == _load_count(script.f_code, name)
+            and not _has_other_names(value))
 
 
 class ScratchVariables:
     """Create it in the call of optimize, before any trial."""
 
-    def __init__(self, objective: Any) -> None:
-        self._values = guarded(_candidates, objective, default={})
-        self._lengths = {name: outline(value)[1] for name, value in self._values.items()}
+    def __init__(self, objective: Any, callbacks: Iterable[Any]) -> None:
+        self._objective = objective
+        self._callbacks = callbacks
+        self._used = used = variables.dependencies(objective)
+        self._lengths = {name: outline(value)[1] for name, value in used.values.items()
+                         if name not in used.assigned and not issubclass(type(value), CONSTANTS)}
 
-    def names(self) -> set[str]:
-        """Without those that have grown, which may collect the results of trials."""
-        return {name for name, value in self._values.items()
-                if outline(value)[1] == self._lengths[name]}
+    def _among(self, changed: list[str]) -> list[str]:
+        """One that has grown may collect results, and a callback may need the trial's values."""
+        names = [name for name in changed
+                 if outline(self._used.values.get(name))[1] == self._lengths.get(name)]
+        if not names:
+            return []
+        code = ObjectiveCode(self._objective, self._used)
+        seen = variables.dependencies(*self._callbacks).values
+        return [name for name in names
+                if name not in seen and code.overwrites(code.symbols_of(name))]
+
+    def warnings(self, changed: list[str]) -> dict[str, list[str]]:
+        """The variables for each kind of warning."""
+        scratch: list[str] = guarded(self._among, changed, default=[])
+        return {"outputs": [name for name in changed if name not in scratch],
+                "scratch": [name for name in scratch
+                            if not _is_private(self._objective, name, self._used.values[name])]}

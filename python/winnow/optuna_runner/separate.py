@@ -36,7 +36,7 @@ class SeparateTrials:
         self._job = job
         self._files = files
         self._digests = digests
-        self._scratch = ScratchVariables(arguments["func"])
+        self._scratch = ScratchVariables(arguments["func"], arguments["callbacks"] or ())
         self._script_files = installed_files()
         self._snapshot = job["calls"][-1]["study"]
         codec = self._codec = Codec(arguments["func"])
@@ -51,8 +51,7 @@ class SeparateTrials:
         is_due = self._count & (self._count - 1) == 0  # Hashing can take longer than a trial.
         after = (variables.digests(variables.variables(self._arguments["func"])) if is_due
                  else self._digests)
-        changed = variables.differences(self._digests, after)
-        return {"outputs": [name for name in changed if name not in self._scratch.names()],
+        return {**self._scratch.warnings(variables.differences(self._digests, after)),
                 "history": ["study.trials"] if self._history.is_incomplete else [],
                 "writes": self._script_files.lost_writes()}
 

@@ -231,19 +231,20 @@ def only_the_files_of_trials_collide(lab):
 def scratch_variables_need_no_warning(lab):
     script = """
         scratch, read_later, inner, scores = {"x": 0}, {"x": 0}, {"x": 0}, {}
-        outer, total = {"inner": inner}, {"x": 0}
+        outer, total, logged = {"inner": inner}, {"x": 0}, {"x": 0}
         def objective(trial):
             x = trial.suggest_float("x", 1, 2)
             scratch.update(x=x)
-            read_later["x"] = outer["inner"]["x"] = scores[trial.number] = x
+            read_later["x"] = outer["inner"]["x"] = scores[trial.number] = logged["x"] = x
             total["x"] += x
-            return sum(map(len, (scratch, read_later, outer, scores, total)))
-        optuna.create_study().optimize(objective, n_trials=2)
+            return sum(map(len, (scratch, read_later, outer, scores, total, logged)))
+        optuna.create_study().optimize(objective, n_trials=2, callbacks=[lambda *_: print(logged)])
         print(read_later, inner)
     """
     for options in (), OWN_PROCESSES:
         errors = run(lab, script, *options).err
-        assert "objective changes 'outer', 'read_later', 'scores', 'total', but" in errors, errors
+        assert "objective changes 'logged', 'scores', 'total', but" in errors, errors
+        assert "set 'outer', 'read_later' only in their own processes" in errors, errors
 
 
 def messages_do_not_join_a_progress_bar(lab):
