@@ -14,6 +14,7 @@ at `optimize`. Optuna is imported only when the script imports it.
 | state, codec | What the driver stores, and what it exchanges with trials |
 | driver, optimize, sweep_file, study_writer | The driver |
 | resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
+| study_names, study_attributes | The same for a study in a storage |
 | termination | Ending on SIGTERM where a resume is possible |
 | local, server, workers | Delegated trials |
 | driver_trials, supervisor | Trials in the driver |

@@ -33,6 +33,7 @@ from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.snapshot import OBSTACLES
 from winnow.optuna_runner.state import (ADDED, EXIT_FILE, ORIGIN, Run, SweepDirectory, all_trials,
                                         changed_files)
+from winnow.optuna_runner.study_attributes import StudyAttributes
 from winnow.optuna_runner.study_names import StudyNames
 from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
@@ -98,6 +99,9 @@ class Driver:
     def is_exact(self) -> bool:
         """Whether recorded calls get the script's state back, and not only their trials."""
         return not self.run.record.get("study_only")
+
+    def _is_catching_up(self) -> bool:
+        return self.resumed_files.is_active and self.active is None
 
     def start_over(self) -> NoReturn:
         """Forgets the calls that the script has not reached. It runs again, because its changes
@@ -169,8 +173,8 @@ class Driver:
         for name in self.run.changed_environment() if self.is_resumed else ():
             notify(f"the environment variable {name} has changed since the interrupted run, whose "
                    "trials are kept; if that affects their results, use --new")
-        self._studies = ResumedStudies(
-            self.run, lambda: self.resumed_files.is_active and self.active is None)
+        self._studies = ResumedStudies(self.run, self._is_catching_up)
+        self.study_attributes = StudyAttributes(self.run, self._is_catching_up, lambda: self.active)
         self.study_names = StudyNames(
             self.run, lambda: self.next_call if self.active is None else None, self.is_exact)
 
@@ -278,6 +282,7 @@ class Driver:
         self.resumed_files.exempt_journals(optuna)
         self._studies.hide_later_trials(optuna)
         self._studies.keep_timestamped_attrs(optuna)
+        self.study_attributes.patch(optuna)
         self.study_names.patch(optuna)
         for name in STORAGE_FUNCTIONS:
             replace_function(optuna, name, functools.partial(self._recording, name))

@@ -109,6 +109,11 @@ class OptimizeCall:
     def is_in_objective(self) -> bool:
         return objective.is_running()
 
+    def current_trial(self) -> str | None:
+        """The name of the one whose objective this thread is running."""
+        index = os.environ.get("WINNOW_TRIAL")
+        return f"{self._latest.files.name}/{index}" if index and self._latest else None
+
     def owns(self, study: Any) -> bool:
         """Elsewhere than in the driver, a trial has a storage of its own."""
         return bool(study.study_name == self._study.study_name) and (
@@ -219,6 +224,15 @@ class OptimizeCall:
             notify(f"what the script added to {quoted(paths)} after the interruption stays there")
         appends.finish()
 
+    def _undo_study_attrs(self, sweep: _Sweep) -> None:
+        """Those of the trials that run again."""
+        indexes = sweep.writer.running().keys() - {entry["index"] for entry in sweep.unhandled}
+        kept = self._driver.study_attributes.undo(
+            self._study, {f"{sweep.files.name}/{index}" for index in indexes})
+        if kept and "user_attrs" in self._call.words:
+            notify(f"an interrupted trial had set {quoted(kept)} in study.user_attrs, which "
+                   "cannot be undone; if that misleads it when it runs again, use --new")
+
     def _add_to_replay(self, error: BaseException | None) -> None:
         self._driver.replayed.append({
             **self._signature, "study": self._driver.snapshot(self._study, self._codec),
@@ -231,6 +245,9 @@ class OptimizeCall:
         self._call.repeat_interrupt()
         if sweep is not None and is_exact:
             self._undo_script_appends(sweep)
+            self._undo_study_attrs(sweep)
+        if not self._record["done"]:
+            self._driver.study_attributes.settle()
         with self._driver.open_files.shared_with_trials():
             continues = sweep is None or self._run_sweep(sweep)
             while (continues and not self._record["done"] and not self._is_over()

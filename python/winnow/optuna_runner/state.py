@@ -5,6 +5,7 @@
         run.json              the unfinished run, if there is one
         RUN/backup-*/         the trials' files that a resumed script has changed
         RUN/HASH              the trials of a study at some moment
+        RUN/study-attributes  what trials and callbacks have set in a stored study
         RUN/SWEEP/            job, sweep.yaml, history.json, inputs.json, results, the study's
                               latest attributes, the snapshots of its call, and marker files
             directories/N     the directories that trial N has made
@@ -62,6 +63,17 @@ def write_file(path: str, data: bytes) -> None:
 def read_pickle(path: str) -> Any:
     with open(path, "rb") as file:
         return pickle.load(file)
+
+
+def read_json_lines(path: str) -> Iterator[dict[str, Any]]:
+    """Removes a line that a crash cut short."""
+    with open(path, "a+b") as file:
+        file.seek(0)
+        for line in file:
+            if not line.endswith(b"\n"):
+                file.truncate(file.tell() - len(line))
+                return
+            yield json.loads(line)
 
 
 def file_hash(path: str) -> str | None:
@@ -233,14 +245,8 @@ class SweepDirectory:
             file.write(text.encode())
 
     def results(self) -> Iterator[dict[str, Any]]:
-        """The results in the order of their arrival. Removes a line that a crash cut short."""
-        with open(self.path("results"), "a+b") as file:
-            file.seek(0)
-            for line in file:
-                if not line.endswith(b"\n"):
-                    file.truncate(file.tell() - len(line))
-                    return
-                yield json.loads(line)
+        """In the order of their arrival."""
+        return read_json_lines(self.path("results"))
 
     def has_results(self) -> bool:
         return self.has("results") and os.path.getsize(self.path("results")) > 0

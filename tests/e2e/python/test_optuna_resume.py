@@ -491,6 +491,32 @@ def kills_at_the_end_of_a_trial(lab):
     """, interruptions=4)
 
 
+def attributes_of_a_stored_study_come_back(lab):
+    """The setup must not reset them, and a killed trial must not find its own changes."""
+    script = """
+        study = optuna.create_study(storage=STORAGE, study_name="s")
+        study.set_user_attr("calls", 0), study.set_user_attr("callbacks", 0)
+        def count(key): study.set_user_attr(key, study.user_attrs[key] + 1)
+        def objective(trial):
+            global model
+            count("calls")
+            score = [5, 9, 7][trial.number]
+            if score > trial.study.user_attrs.get("best", (0,))[0]:
+                trial.study.set_user_attr("best", (score, {2: math.nan, "a": 1}))
+                model = trial.number
+            for attempt in "ab"[:trial.number + 1]: interrupt(f"{attempt}{trial.number}", 9)
+            return score
+        study.optimize(objective, n_trials=2, callbacks=[lambda *_: count("callbacks")])
+        print(model, sorted(study.user_attrs.items()))
+    """
+    check_exact(lab, script.replace("STORAGE", 'f"sqlite:///{os.getcwd()}.db"'), interruptions=3)
+    shutil.rmtree(lab.path("a0"))
+    write(lab, script.replace("STORAGE", "optuna.storages.JournalStorage("
+                              "optuna.storages.JournalFileStorage('s.journal'))"))
+    tune(lab, status=-9)
+    assert "had set 'best' in study.user_attrs, which cannot be undone" in tune(lab)[2]
+
+
 def lost_variables_are_named_again(lab):
     write(lab, """
         results = []
@@ -538,4 +564,5 @@ else:
          a_large_variable_is_not_copied, no_empty_directory_is_left,
          a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
          lost_variables_are_named_again, names_with_the_time_are_kept_in_objects,
-         modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial)
+         modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial,
+         attributes_of_a_stored_study_come_back)
