@@ -14,24 +14,49 @@
 /* A century: longer estimates are cut off, so that they fit an integer. */
 #define LEFT_MS_MAX 3e12
 
-/* The length of the union of the intervals. Like `budget.time`, it excludes pauses. */
-static int64_t busy_ms(const int64_t *starts_ms,
-                       const int64_t *ends_ms,
-                       const int64_t *sorted_ends,
-                       size_t len)
+static int64_t *
+sorted_starts(const int64_t *starts_ms, const int64_t *ends_ms, size_t len)
 {
-    AUTO_FREE int64_t *starts = mem_alloc_array(len + 1, sizeof *starts);
+    int64_t *starts = mem_alloc_array(len + 1, sizeof *starts);
     for (size_t i = 0; i < len; i++) {
         starts[i] =
             starts_ms[i] > 0 && starts_ms[i] < ends_ms[i] ? starts_ms[i] : ends_ms[i];
     }
     sort_i64(starts, len);
+    return starts;
+}
+
+/* The length of the union of the intervals. Like `budget.time`, it excludes pauses.
+ * Both arrays are sorted. */
+static int64_t busy_ms(const int64_t *starts, const int64_t *ends, size_t len)
+{
     int64_t sum_ms = 0;
     for (size_t i = 0; i < len; i++) {
-        bool overlaps = i > 0 && sorted_ends[i - 1] > starts[i];
-        sum_ms += sorted_ends[i] - (overlaps ? sorted_ends[i - 1] : starts[i]);
+        bool overlaps = i > 0 && ends[i - 1] > starts[i];
+        sum_ms += ends[i] - (overlaps ? ends[i - 1] : starts[i]);
     }
     return sum_ms;
+}
+
+/* The longest period without a running trial is most likely the pause before a resume,
+ * so it counts only as much as the second longest, and one trial whose start may be
+ * unknown. `starts` are the latest ones. */
+static void shorten_pause(struct pace *pace, const int64_t *starts)
+{
+    int64_t longest_ms = 0;
+    int64_t second_ms = 0;
+    size_t before = 0;
+    for (size_t i = 1; i < pace->recent_len; i++) {
+        int64_t idle_ms = starts[i] - pace->recent[i - 1];
+        second_ms = max_i64(second_ms, min_i64(idle_ms, longest_ms));
+        if (idle_ms > longest_ms) {
+            longest_ms = idle_ms;
+            before = i;
+        }
+    }
+    for (size_t i = 0; i < before; i++) {
+        pace->recent[i] += max_i64(0, longest_ms - second_ms - pace->median_ms);
+    }
 }
 
 struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t len)
@@ -43,7 +68,8 @@ struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t l
         ends[i] = ends_ms[i];
     }
     sort_i64(ends, len);
-    pace.busy_ms = busy_ms(starts_ms, ends_ms, ends, len);
+    AUTO_FREE int64_t *starts = sorted_starts(starts_ms, ends_ms, len);
+    pace.busy_ms = busy_ms(starts, ends, len);
     for (size_t i = len > PACE_RECENT ? len - PACE_RECENT : 0; i < len; i++) {
         if (ends[i] > 0) {
             pace.recent[pace.recent_len++] = ends[i];
@@ -55,28 +81,17 @@ struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t l
         }
     }
     sort_i64(took, pace.recent_len);
-    pace.median_ms = pace.recent_len > 0 ? took[(pace.recent_len - 1) / 2] : 0;
-    return pace;
-}
-
-/* How much of the longest gap between ends is a pause, such as that before a resume.
- * The starts do not show it, because an interrupted trial keeps its first one. */
-static int64_t pause_ms(const struct pace *pace, int64_t most_ms)
-{
-    int64_t longest_ms = 0;
-    int64_t usual_ms = pace->median_ms;
-    for (size_t i = 1; i < pace->recent_len; i++) {
-        int64_t gap_ms = min_i64(pace->recent[i] - pace->recent[i - 1], most_ms);
-        usual_ms = max_i64(usual_ms, min_i64(gap_ms, longest_ms));
-        longest_ms = max_i64(longest_ms, gap_ms);
+    pace.median_ms = took[pace.recent_len / 2];
+    if (pace.median_ms > 0) { /* Otherwise the trials' starts are unknown. */
+        shorten_pause(&pace, starts + len - pace.recent_len);
     }
-    return pace->median_ms > 0 && longest_ms > 2 * usual_ms ? longest_ms - usual_ms : 0;
+    return pace;
 }
 
 double pace_rate(const struct pace *pace, int64_t now_ms)
 {
     int64_t most_ms = IDLE_MS + 2 * pace->median_ms;
-    int64_t sum_ms = -pause_ms(pace, most_ms);
+    int64_t sum_ms = 0;
     for (size_t i = 1; i <= pace->recent_len; i++) {
         int64_t next = i < pace->recent_len ? pace->recent[i] : now_ms;
         int64_t gap_ms = next - pace->recent[i - 1];

@@ -10,7 +10,7 @@
 #define PACE_RECENT 128u
 
 struct pace {
-    int64_t recent[PACE_RECENT]; /* end times in ms, ascending */
+    int64_t recent[PACE_RECENT]; /* end times in ms, ascending; later before a pause */
     size_t recent_len;
     int64_t median_ms; /* median duration of the recent trials */
     int64_t busy_ms;   /* how long at least one of the ended trials was running */

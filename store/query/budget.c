@@ -52,6 +52,16 @@ static struct stored_budget read_budget(const struct subject *subject)
     return stored_budget_of(text_or(newest, ""), rules);
 }
 
+/* A retried trial keeps its first start, which may be from before a pause. */
+static struct pace pace_of(const struct columns *trials)
+{
+    AUTO_FREE int64_t *starts = mem_alloc_array(trials->rows + 1, sizeof *starts);
+    for (size_t i = 0; i < trials->rows; i++) {
+        starts[i] = trials->attempts[i] > 1 ? 0 : trials->starts[i];
+    }
+    return pace_make(starts, trials->ends, trials->rows);
+}
+
 void summary_put_budget(struct subject *subject, json_t *summary)
 {
     const struct stored_budget budget = read_budget(subject);
@@ -66,7 +76,7 @@ void summary_put_budget(struct subject *subject, json_t *summary)
     const json_t *counts = json_object_get(summary, "trials");
     const struct columns *trials = cache_peek(subject->reader, subject->run);
     trials = trials != NULL ? trials : subject_runs(subject);
-    const struct pace pace = pace_make(trials->starts, trials->ends, trials->rows);
+    const struct pace pace = pace_of(trials);
     int64_t now_ms = clock_wall().ms;
     int64_t left_ms =
         pace_left_ms(pace_rate(&pace, now_ms),

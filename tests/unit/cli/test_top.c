@@ -106,10 +106,12 @@ static void test_trend(void **state)
     assert_int_equal(pace_within_budget(&paused, 925, 7, 100), 7);
     assert_int_equal(pace_within_budget(&paused, 925, 500, 40), 0);
     assert_int_equal(pace_within_budget(&paused, 925, 500, 0), 500);
-    /* One trial a second, but the third is interrupted for 5 s. */
-    const struct pace resumed = pace_make((int64_t[]){ 100, 1100, 2100, 8000 },
-                                          (int64_t[]){ 1000, 2000, 7900, 8900 }, 4);
-    assert_true(pace_rate(&resumed, 8900) == 60);
+    /* One trial a second. The third is interrupted for 6 s, or just takes longer. */
+    const int64_t ends[] = { 1000, 2000, 9000, 10000 };
+    const struct pace resumed = pace_make((int64_t[]){ 100, 1100, 0, 9100 }, ends, 4);
+    const struct pace uneven = pace_make((int64_t[]){ 100, 1100, 2100, 9100 }, ends, 4);
+    assert_true(pace_rate(&resumed, 10000) == 60);
+    assert_true(pace_rate(&uneven, 10000) == 20);
     trend.pace.recent[0] = -1000000; /* a pause is none of its pace */
     assert_true(pace_rate(&trend.pace, 9000) > 10);
     trend_fini(&trend);
