@@ -100,7 +100,7 @@ class Driver:
         """Whether recorded calls get the script's state back, and not only their trials."""
         return not self.run.record.get("study_only")
 
-    def _is_catching_up(self) -> bool:
+    def is_catching_up(self) -> bool:
         return self.resumed_files.is_active and self.active is None
 
     def start_over(self) -> NoReturn:
@@ -173,8 +173,8 @@ class Driver:
         for name in self.run.changed_environment() if self.is_resumed else ():
             notify(f"the environment variable {name} has changed since the interrupted run, whose "
                    "trials are kept; if that affects their results, use --new")
-        self._studies = ResumedStudies(self.run, self._is_catching_up)
-        self.study_attributes = StudyAttributes(self.run, self._is_catching_up, lambda: self.active)
+        self.studies = ResumedStudies(self.run, self.is_catching_up)
+        self.study_attributes = StudyAttributes(self)
         self.study_names = StudyNames(
             self.run, lambda: self.next_call if self.active is None else None, self.is_exact)
 
@@ -201,7 +201,7 @@ class Driver:
             event = {"function": name, "name": kwargs.get("study_name")}
             try:
                 with self._nested():
-                    result = (self._studies.create(original, args, kwargs)
+                    result = (self.studies.create(original, args, kwargs)
                               if name == "create_study" else original(*args, **kwargs))
             except Exception as error:
                 self.events.append({**event, "error": codec.pack(error)})
@@ -241,7 +241,7 @@ class Driver:
         finally:
             self.active, self._raised = None, call.error
             self.loaded.is_in_call = False
-            self._studies.pass_call(self.next_call)
+            self.studies.pass_call(self.next_call)
             self.resumed_files.pass_call(self.next_call)
 
     def patch(self, optuna: Any) -> None:
@@ -269,7 +269,7 @@ class Driver:
         def add_trial_once(study: Any, trial: Any) -> None:
             if self.active is None:
                 trial = copy.copy(trial)
-                if not self._studies.is_added_already(study, trial):
+                if not self.studies.is_added_already(study, trial):
                     add_trial(study, trial)
             elif not self.active.defer(study, trial):
                 add_trial(study, trial)
@@ -280,9 +280,9 @@ class Driver:
         optuna.Study.trials_dataframe = _without_own_columns(optuna.Study.trials_dataframe)
         record_sampler_arguments(optuna)
         self.resumed_files.exempt_journals(optuna)
-        self._studies.hide_later_trials(optuna)
-        self._studies.keep_timestamped_attrs(optuna)
+        self.studies.hide_later_trials(optuna)
         self.study_attributes.patch(optuna)
+        self.studies.keep_timestamped_attrs(optuna)
         self.study_names.patch(optuna)
         for name in STORAGE_FUNCTIONS:
             replace_function(optuna, name, functools.partial(self._recording, name))

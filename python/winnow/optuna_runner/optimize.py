@@ -483,6 +483,8 @@ class OptimizeCall:
     def _launch(self, sweep: _Sweep, local: DriverTrials) -> SweepDriver:
         files = sweep.files
         self._choose_pruner(sweep)
+        if self._place is not Place.DRIVER:  # Trials may have changed them in the driver before.
+            self._write_attrs(files, self._codec.pack_study(self._study))
         with contextlib.ExitStack() as stack:
             # Otherwise quick trials would run ahead of a callback or an error that ends the study.
             if self._options.pool is None:
@@ -636,6 +638,13 @@ class OptimizeCall:
                 "error": self._codec.pack(error), "traceback": "",
                 "caught": isinstance(error, self._arguments["catch"])}
 
+    def _set_study_attrs(self, packed: dict[str, Any]) -> None:
+        """Those that a trial has set in another process."""
+        if not self._is_in_memory:
+            for key, value in self._codec.unpack_map(packed["user_attrs"]).items():
+                self._driver.study_attributes.note(self._study, key, value)
+        self._codec.set_study_attrs(self._study._storage, self._study._study_id, packed)
+
     def _store(self, entry: dict[str, Any], sweep: _Sweep) -> dict[str, Any]:
         """Puts the trial into the study unless it is there, and returns its result."""
         study, reference = self._study, f"{sweep.files.name}/{entry['index']}"
@@ -649,7 +658,7 @@ class OptimizeCall:
                 f"winnow logs {reference} prints the trial's output\n{result['traceback']}"))
         if not sweep.writer.has(entry["index"]):
             if "study" in result:
-                self._codec.set_study_attrs(study._storage, study._study_id, result["study"])
+                self._set_study_attrs(result["study"])
             sweep.writer.write(entry["index"], self._codec.unpack_trial(result["trial"]))
             study._thread_local.cached_all_trials = None
         return result
@@ -693,11 +702,14 @@ class OptimizeCall:
         changed = [path for path in hashes if hashes[path] != known[path]]
         self._warnings.warn("files", changed, reference)
 
+    def _write_attrs(self, files: SweepDirectory, attrs: dict[str, Any]) -> None:
+        self._attrs = attrs
+        write_file(files.path("study"), pickle.dumps(attrs, codec.PROTOCOL))
+
     def _share_attrs(self, files: SweepDirectory) -> None:
-        attrs = self._codec.pack_study(self._study)
-        if attrs != self._attrs:
-            self._attrs, self._attrs_changed = attrs, True
-            write_file(files.path("study"), pickle.dumps(attrs, codec.PROTOCOL))
+        if (attrs := self._codec.pack_study(self._study)) != self._attrs:
+            self._attrs_changed = True
+            self._write_attrs(files, attrs)
 
     def _call_back(self, files: SweepDirectory, index: int, trial: Any) -> BaseException | None:
         with self._warnings.watching_callbacks(self._place is Place.DRIVER,

@@ -56,9 +56,13 @@ class ResumedStudies:
         self._added.clear()
         self._present.clear()
 
+    def is_past(self, study: Any) -> bool:
+        """Whether the script must see it as it was. One that it loads on purpose, as with
+        load_study, keeps all its trials."""
+        return study in self._reopened and self._is_catching_up()
+
     def _first_later_number(self, study: Any) -> float:
-        """A study that the script loads on purpose, as with load_study, keeps all its trials."""
-        if study not in self._reopened or not self._is_catching_up():
+        if not self.is_past(study):
             return math.inf
         later = {name for call in self._run.record["calls"][self._next_call:]
                  for name in call["sweeps"]}
@@ -76,10 +80,9 @@ class ResumedStudies:
 
         @functools.wraps(set_user_attr)
         def set_unless_renewed(study: Any, key: str, value: Any) -> None:
-            is_repeated = study in self._reopened and self._is_catching_up()
-            if not (is_repeated and key in study.user_attrs
-                    and split_times(str(value), STARTED, int(time.time()))[1]):
-                set_user_attr(study, key, value)
+            if self.is_past(study) and split_times(str(value), STARTED, int(time.time()))[1]:
+                value = study._storage.get_study_user_attrs(study._study_id).get(key, value)
+            set_user_attr(study, key, value)
 
         if self._is_catching_up():
             optuna.Study.set_user_attr = set_unless_renewed

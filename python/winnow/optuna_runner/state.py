@@ -5,7 +5,7 @@
         run.json              the unfinished run, if there is one
         RUN/backup-*/         the trials' files that a resumed script has changed
         RUN/HASH              the trials of a study at some moment
-        RUN/study-attributes  what trials and callbacks have set in a stored study
+        RUN/study-attributes  how the user attributes of stored studies have changed
         RUN/SWEEP/            job, sweep.yaml, history.json, inputs.json, results, the study's
                               latest attributes, the snapshots of its call, and marker files
             directories/N     the directories that trial N has made

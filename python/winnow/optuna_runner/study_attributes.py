@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """Treats the user attributes of a stored study like the variables of a resumed script.
 
-A storage keeps each write at once. Without this, the script's setup would reset what finished
+A storage keeps each write at once. Without this, the script's setup would read and reset what later
 trials have set, and an interrupted trial would find its own first attempt's values.
 
-The journal has a JSON line for each key that a callback has set, for each change by a trial, and
-for each resume, before which all changes are settled.
+The journal has a JSON line for each change. Its `step` is 2N before the Nth call of optimize,
+counted from 0, and 2N + 1 within it. A line without a key marks a resume: earlier trials' changes
+are settled.
 """
 from __future__ import annotations
 
@@ -13,21 +14,35 @@ import contextlib
 import functools
 import json
 import os
-from collections.abc import Callable
-from typing import Any
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any
 
+from winnow._digest import text_hash
 from winnow.optuna_runner import syscalls
-from winnow.optuna_runner.state import Run, read_json_lines
+from winnow.optuna_runner.state import read_json_lines, write_file
+
+if TYPE_CHECKING:
+    from winnow.optuna_runner.driver import Driver
 
 
-def _text(attributes: dict[str, Any], key: str) -> str | None:
+def _identity(study: Any) -> str:
+    """Hashed, because a URL may have a password."""
+    backend = getattr(study._storage, "_backend", study._storage)
+    place = getattr(backend, "url", None) or getattr(backend, "_file_path", "")
+    return text_hash(f"{place} {study.study_name}")
+
+
+def _text(value: Any) -> str:
     """The same before and after a storage has had the value."""
-    if key not in attributes:
-        return None
-    return json.dumps(json.loads(json.dumps(attributes[key])), sort_keys=True)
+    return json.dumps(json.loads(json.dumps(value)))
 
 
-def _restore(study: Any, key: str, text: str | None) -> None:
+def _stored_text(study: Any, key: str) -> str | None:
+    attributes = study._storage.get_study_user_attrs(study._study_id)
+    return _text(attributes[key]) if key in attributes else None
+
+
+def _store(study: Any, key: str, text: str | None) -> None:
     """Optuna has no function that deletes an attribute, so that needs a database."""
     storage = study._storage
     if text is not None:
@@ -40,64 +55,92 @@ def _restore(study: Any, key: str, text: str | None) -> None:
 
 
 class StudyAttributes:
-    """`active_call` returns the running call of optimize, if any."""
+    """Create it before the script runs."""
 
-    def __init__(self, run: Run, is_catching_up: Callable[[], bool],
-                 active_call: Callable[[], Any]) -> None:
-        self._path = os.path.join(run.directory, "study-attributes")
-        self._is_catching_up = is_catching_up
-        self._active_call = active_call
-        self._keys: set[tuple[str, str]] = set()
-        self._changes: list[dict[str, Any]] = []  # Of the last execution.
-        for entry in read_json_lines(self._path) if os.path.exists(self._path) else ():
-            if not entry:
-                self._changes.clear()
-                continue
-            self._keys.add((entry["study"], entry["key"]))
-            self._changes += [entry] if "trial" in entry else []
+    def __init__(self, driver: Driver) -> None:
+        self._driver = driver
+        self._path = os.path.join(driver.run.directory, "study-attributes")
+        self._earlier = self._load() if os.path.exists(self._path) else []
+        self._repeated: list[dict[str, Any]] = []  # The script's writes while it catches up.
 
-    def _add(self, entry: dict[str, Any]) -> None:
-        syscalls.append(self._path, json.dumps(entry).encode() + b"\n")
+    def _load(self) -> list[dict[str, Any]]:
+        """Drops what follows the last recorded call, since the script does that anew."""
+        entries = list(read_json_lines(self._path))
+        kept = [one for one in entries if one["step"] < 2 * len(self._driver.run.record["calls"])]
+        if len(kept) < len(entries):
+            write_file(self._path, "".join(json.dumps(one) + "\n" for one in kept).encode())
+        return kept
 
-    def _note(self, study: Any, key: str, value: Any, trial: str | None) -> None:
-        entry = {"study": study.study_name, "key": key}
-        if trial is not None:
-            old, new = _text(study.user_attrs, key), _text({key: value}, key)
-            if old != new:
-                self._add({**entry, "trial": trial, "old": old, "new": new})
-        elif (study.study_name, key) not in self._keys:
-            self._keys.add((study.study_name, key))
-            self._add(entry)
+    @property
+    def _step(self) -> int:
+        return 2 * self._driver.next_call - (self._driver.active is not None)
+
+    def _add(self, **entry: Any) -> None:
+        syscalls.append(self._path, json.dumps({**entry, "step": self._step}).encode() + b"\n")
+
+    def _changes(self, study: Any, entries: list[dict[str, Any]]) -> list[dict[str, Any]]:
+        identity = _identity(study)
+        return [one for one in entries if one.get("study") == identity]
+
+    def note(self, study: Any, key: str, value: Any, trial: str | None = None) -> None:
+        """Before the write. The storage itself rejects a value that is not JSON."""
+        with contextlib.suppress(TypeError, ValueError, FileNotFoundError):
+            if (old := _stored_text(study, key)) != (new := _text(value)):
+                self._add(study=_identity(study), key=key, old=old, new=new, trial=trial)
+
+    def _as_at_this_step(self, study: Any, attributes: dict[str, Any]) -> dict[str, Any]:
+        earlier = self._changes(study, self._earlier)
+        texts = {one["key"]: one["old"] for one in reversed(earlier)}
+        passed = [one for one in earlier if one["step"] % 2 and one["step"] < self._step]
+        for one in sorted(passed + self._changes(study, self._repeated), key=itemgetter("step")):
+            texts[one["key"]] = one["new"]
+        return {key: json.loads(texts[key] or "") if key in texts else value
+                for key, value in attributes.items() if texts.get(key, "") is not None}
+
+    def _is_held_back(self, study: Any, key: str, value: Any) -> bool:
+        """For a write of the script that is catching up. The storage has a later value."""
+        self._repeated.append({"study": _identity(study), "key": key, "new": _text(value),
+                               "step": self._step})
+        return any(one["key"] == key and one["step"] % 2 and one["step"] > self._step
+                   for one in self._changes(study, self._earlier))
 
     def patch(self, optuna: Any) -> None:
-        original = optuna.Study.set_user_attr
+        driver, original, stored = self._driver, optuna.Study.set_user_attr, optuna.Study.user_attrs
 
         @functools.wraps(original)
         def set_user_attr(study: Any, key: str, value: Any) -> None:
             if not isinstance(study._storage, optuna.storages.InMemoryStorage):
-                if self._is_catching_up() and (study.study_name, key) in self._keys:
+                if not driver.is_catching_up():
+                    self.note(study, key, value, driver.active and driver.active.current_trial())
+                elif self._is_held_back(study, key, value):
                     return
-                if (call := self._active_call()) is not None:
-                    with contextlib.suppress(TypeError, ValueError):  # The storage reports those.
-                        self._note(study, key, value, call.current_trial())
             original(study, key, value)
 
+        def user_attrs(study: Any) -> Any:
+            found = stored.fget(study)
+            return self._as_at_this_step(study, found) if driver.studies.is_past(study) else found
+
         optuna.Study.set_user_attr = set_user_attr
+        if self._earlier:
+            optuna.Study.user_attrs = stored.getter(user_attrs)
 
     def undo(self, study: Any, trials: set[str]) -> list[str]:
         """The changes of these trials, which run again. Returns the keys whose changes stay:
         another writer has built on them, or the storage cannot delete them."""
+        start = max((index for index, one in enumerate(self._earlier) if "key" not in one),
+                    default=0)
         kept: set[str] = set()
-        for entry in reversed(self._changes):
-            if entry["trial"] in trials and entry["study"] == study.study_name:
-                key = entry["key"]
-                if _text(study.user_attrs, key) == entry["new"]:
-                    _restore(study, key, entry["old"])
-                if _text(study.user_attrs, key) != entry["old"]:
-                    kept.add(key)
+        for one in reversed(self._changes(study, self._earlier[start:])):
+            key, old = one["key"], one["old"]
+            if one["trial"] in trials and _stored_text(study, key) == one["new"]:
+                _store(study, key, old)
+                self._add(study=one["study"], key=key, old=one["new"], trial=None,
+                          new=_stored_text(study, key))
+            if one["trial"] in trials and _stored_text(study, key) != old:
+                kept.add(key)
         return sorted(kept)
 
     def settle(self) -> None:
-        if self._changes:
-            self._changes.clear()
-            self._add({})
+        if self._earlier:
+            self._earlier = []
+            self._add()

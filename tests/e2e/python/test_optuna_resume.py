@@ -517,6 +517,46 @@ def attributes_of_a_stored_study_come_back(lab):
     assert "had set 'best' in study.user_attrs, which cannot be undone" in tune(lab)[2]
 
 
+def earlier_code_sees_earlier_attributes(lab):
+    script = """
+        study = optuna.create_study(storage=f"sqlite:///{os.getcwd()}.db", study_name="s")
+        before = study.user_attrs.get("last", "none")
+        study.set_user_attr("runs", study.user_attrs.get("runs", 0) + 1)
+        study.set_user_attr("first", None)
+        def objective(trial):
+            if trial.number == 0: trial.study.set_user_attr("first", before)
+            trial.set_user_attr("saw", trial.study.user_attrs.get("last", -1))
+            trial.study.set_user_attr("last", trial.number)
+            if trial.number in (1, 3): interrupt(trial.number, 9)
+            return 0
+        study.optimize(objective, n_trials=2)
+        between = dict(study.user_attrs)
+        study.optimize(objective, n_trials=2)
+        print(before, sorted(between.items()), sorted(study.user_attrs.items()),
+              [trial.user_attrs for trial in study.trials])
+    """
+    check_exact(lab, script, interruptions=2)
+
+
+def workers_keep_and_see_stored_attributes(lab):
+    write(lab, """
+        study = optuna.create_study(storage="sqlite:///s.db", study_name="s")
+        study.set_user_attr("first", None), study.set_user_attr("second", None)
+        def objective(trial):
+            if trial.number == 0: trial.study.set_user_attr("first", 1)
+            if trial.number == 1: interrupt("once", 9)
+            if trial.number == 1: study.set_user_attr("second", study.user_attrs["first"] + 1)
+            return 0
+        study.optimize(objective, n_trials=2)
+        print(sorted(study.user_attrs.items()))
+        sys.exit(not os.path.exists("../fixed"))
+    """)
+    tune(lab, status=-9)
+    first = tune(lab, "--slots", "2", status=1)[1]
+    lab.write("fixed", "")
+    equal([first, tune(lab, "--slots", "2")[1]], ["[('first', 1), ('second', 2)]\n"] * 2)
+
+
 def lost_variables_are_named_again(lab):
     write(lab, """
         results = []
@@ -565,4 +605,5 @@ else:
          a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
          lost_variables_are_named_again, names_with_the_time_are_kept_in_objects,
          modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial,
-         attributes_of_a_stored_study_come_back)
+         attributes_of_a_stored_study_come_back, earlier_code_sees_earlier_attributes,
+         workers_keep_and_see_stored_attributes)
