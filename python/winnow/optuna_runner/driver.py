@@ -162,6 +162,7 @@ class Driver:
             self.run.begin(self.argv[0], self.source)
         elif changed:
             self.run.note_edit(self.argv[0], self.source)
+            self.run.record["edited"] = True
         if self.run.record["calls"] and self.options.study_only:
             self.run.record["study_only"] = True  # For a detached script, which has other options.
             self.run.save()

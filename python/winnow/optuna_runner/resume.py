@@ -96,12 +96,15 @@ class CallRecord:
         search = sweep_file.search_section(study, options)[0]
         used = variables.dependencies(self._arguments["func"])
         digest = TimelessDigester(is_user_file).digest
+        attributes = study.user_attrs if "user_attrs" in used.words else {}
         return {**self.signature, "code": code_hashes(used, ranges=True),
                 "imports": import_hashes([name for name in self._unused.needed_imports
                                           if module_at_first_sight(name) is None], ranges=True),
                 "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "datasets": dataset_digests(used, self._unused.names),
+                "attributes": {f"study.user_attrs[{key}]": digest(attributes[key])
+                               for key in used.strings().intersection(attributes)},
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -140,9 +143,12 @@ class CallRecord:
         texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
         texts += [os.path.abspath(os.path.join(os.path.dirname(path), target)) + os.sep
                   for path, target in call.get("links", {}).items()]
+        attributes = self._study._storage.get_study_user_attrs(self._study._study_id)
+        texts += map(str, attributes.values())
         used = sorted(name for name in renewed
                       if self._driver.study_names.has_replaced or not name[0].isdigit()
-                      or any(earlier[name].removeprefix("./") in text for text in texts))
+                      or any(one.removeprefix("./") in text
+                             for one in (earlier[name], renewed[name]) for text in texts))
         if not used:  # Only the script itself has them, and it writes those files again.
             return None
         for name, text in renewed.items():
@@ -195,6 +201,10 @@ class CallRecord:
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
         inputs += _edited(earlier, now, "datasets")
+        # A study that the script loads has later values.
+        if self._run.record.get("edited") and (
+                self._driver.studies.is_past(self._study) or not self._has_trials_of(earlier)):
+            inputs += _edited(earlier, now, "attributes")
         cached = _edited(earlier, now, "caches")
         if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
             self._driver.warn_once("caches", f"the cached value of {quoted(cached)} has changed "
@@ -266,10 +276,32 @@ class CallRecord:
                               [*self._used.strings(), *_input_texts(earlier)])
         self.snapshot.restore(path, progress["variables"])
 
+    def _is_another_stage(self, earlier: dict[str, Any]) -> bool:
+        """After an error, another objective makes the call start again anyway. A script that has
+        subtracted the complete trials from n_trials asks at most for the others."""
+        if earlier["inputs"].get("objective") != self.signature["inputs"]["objective"]:
+            return not self._run.record.get("failed")
+        count = self._arguments["n_trials"]
+        others = sum(trial.state != TrialState.COMPLETE for trial in all_trials(self._study))
+        return str(count) != earlier["settings"]["n_trials"] and (count is None or count > others)
+
+    def _closest_call(self) -> int | None:
+        """A stage that the script has skipped, because it finds its results, is not this call."""
+        calls, start = self._run.record["calls"], self._driver.next_call
+        index = variables.closest_call(self.signature, calls, start, any_site=True)
+        if index is None or not (earlier := calls[index])["done"] or (
+                earlier["site"] == self.signature["site"] or not self._has_trials_of(earlier)):
+            return index
+        if self._is_another_stage(earlier):
+            return variables.closest_call(self.signature, calls, index + 1, any_site=True)
+        if not self._run.record.get("edited"):
+            notify(f"optimize at {self.signature['site'][0]} is taken for the finished call at "
+                   f"{earlier['site'][0]}; if it is a further one, run the command again")
+        return index
+
     def _match(self) -> dict[str, Any] | None:
         driver, calls = self._driver, self._run.record["calls"]
-        index = variables.closest_call(self.signature, calls, driver.next_call, any_site=True)
-        if index is None:
+        if (index := self._closest_call()) is None:
             return None
         earlier: dict[str, Any] = calls[index]
         notice = self._keep_earlier_names(earlier) if driver.is_exact else None

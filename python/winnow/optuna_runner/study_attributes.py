@@ -64,9 +64,9 @@ class StudyAttributes:
         self._repeated: list[dict[str, Any]] = []  # The script's writes while it catches up.
 
     def _load(self) -> list[dict[str, Any]]:
-        """Drops what follows the last recorded call, since the script does that anew."""
-        entries = list(read_json_lines(self._path))
-        kept = [one for one in entries if one["step"] < 2 * len(self._driver.run.record["calls"])]
+        """Drops the changes from the first call on that the script makes anew."""
+        entries, calls = list(read_json_lines(self._path)), self._driver.run.record["calls"]
+        kept = [one for one in entries if calls and one["step"] <= 2 * len(calls)]
         if len(kept) < len(entries):
             write_file(self._path, "".join(json.dumps(one) + "\n" for one in kept).encode())
         return kept

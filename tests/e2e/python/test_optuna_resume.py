@@ -557,6 +557,54 @@ def workers_keep_and_see_stored_attributes(lab):
     equal([first, tune(lab, "--slots", "2")[1]], ["[('first', 1), ('second', 2)]\n"] * 2)
 
 
+def a_flag_does_not_skip_the_next_stage(lab):
+    for number, flag in enumerate(('"coarse" in study.user_attrs', 'os.path.exists("coarse")')):
+        shutil.rmtree(lab.path("work"), ignore_errors=True)
+        write(lab, f"""
+            out = f"runs/{{time.time()}}"
+            study = optuna.create_study(storage="sqlite:///s.db", study_name="s")
+            study.set_user_attr("out", out)
+            def objective(trial): return 0
+            if not {flag}:
+                study.optimize(objective, n_trials=1)
+                study.set_user_attr("coarse", 1), note("coarse", 1)
+            assert os.path.exists("../fixed{number}")
+            study.optimize(objective, n_trials=2)
+            print(len(study.trials), {number} or study.user_attrs["out"] == out)
+        """)
+        tune(lab, status=1)
+        lab.write(f"fixed{number}", "")
+        equal(tune(lab)[1], ["3 True\n", "3 1\n"][number])
+
+
+def a_moved_call_with_no_trials_left_is_the_same(lab):
+    script = """
+        def objective(trial):
+            global last
+            return (last := trial.number)
+        try: study = optuna.load_study(storage="sqlite:///s.db", study_name="s")
+        except KeyError: study = optuna.create_study(storage="sqlite:///s.db", study_name="s")
+        study.optimize(objective, n_trials=2 - len(study.trials))
+        print(operator.neg(last))
+    """
+    write(lab, script)
+    tune(lab, status=1)
+    write(lab, "\n        import operator" + script)
+    equal(tune(lab)[1], "-1\n")
+
+
+def an_edited_attribute_starts_again(lab):
+    for scale, end, status in (1, "typo", 1), (100, "print(study.best_value)", 0):
+        write(lab, f"""
+            study = optuna.create_study()
+            study.set_user_attr("scale", {scale})
+            study.optimize(lambda trial: trial.study.user_attrs["scale"], n_trials=1)
+            {end}
+        """)
+        output = tune(lab, status=status)[1]
+    equal(output, "100.0\n")
+
+
 def lost_variables_are_named_again(lab):
     write(lab, """
         results = []
@@ -606,4 +654,5 @@ else:
          lost_variables_are_named_again, names_with_the_time_are_kept_in_objects,
          modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial,
          attributes_of_a_stored_study_come_back, earlier_code_sees_earlier_attributes,
-         workers_keep_and_see_stored_attributes)
+         workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
+         an_edited_attribute_starts_again, a_moved_call_with_no_trials_left_is_the_same)
