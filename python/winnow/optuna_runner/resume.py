@@ -16,16 +16,16 @@ from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_
 from winnow._dependencies import module_at_first_sight
 from winnow._digest import TimelessDigester
 from winnow._fingerprint import code_hashes, import_hashes
-from winnow._inspection import guarded
 from winnow._native_datasets import dataset_digests
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
 from winnow._unused_members import UnusedMembers
 from winnow.optuna_runner import links, sweep_file, timestamps, variables
+from winnow.optuna_runner.ended_trials import EndedTrials
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify, quoted
 from winnow.optuna_runner.snapshot import InUse, Snapshot, read_snapshot
-from winnow.optuna_runner.state import ORIGIN, SweepDirectory, all_trials
+from winnow.optuna_runner.state import ORIGIN, all_trials
 
 if TYPE_CHECKING:
     from winnow.optuna_runner.driver import Driver
@@ -225,46 +225,11 @@ class CallRecord:
                  "the setting": self._changed_settings(earlier, now["settings"])}
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
 
-    def _sweeps(self, call: dict[str, Any]) -> list[SweepDirectory]:
-        return [SweepDirectory(os.path.join(self._run.directory, name)) for name in call["sweeps"]]
-
-    def _results(self, call: dict[str, Any]) -> list[tuple[str, bool]]:
-        """The trials' names in the order of their results, and whether they have crashed."""
-        return [(f"{files.name}/{entry['index']}", "status" in entry)
-                for files in self._sweeps(call) for entry in files.results()]
-
-    def _ended_in_study(self, call: dict[str, Any]) -> set[str]:
-        """A storage gets a trial's result before winnow does. Others may fail an abandoned one."""
-        names = {trial.system_attrs.get(ORIGIN, "") for trial in all_trials(self._study)
-                 if trial.state in (TrialState.COMPLETE, TrialState.PRUNED)}
-        return {name for name in names if name.partition("/")[0] in call["sweeps"]}
-
-    def _settle_prepared_snapshot(self, call: dict[str, Any]) -> None:
-        path = self._snapshot_path(call)
-        if not os.path.exists(prepared := path + _PREPARED):
-            return
-        ended = {None, *dict(self._results(call)), *self._ended_in_study(call)}
-        if guarded(lambda: read_snapshot(prepared).get("ending") in ended, default=False):
-            os.replace(prepared, path)
-        else:
-            os.unlink(prepared)
-
-    def _unsaved_trials(self, call: dict[str, Any], progress: dict[str, Any]) -> list[str]:
-        """Those whose changes to variables, or whose callbacks' effects, the snapshot may lack."""
-        results = self._results(call)
-        names = [name for position, (name, has_crashed) in enumerate(results)
-                 if position >= progress["count"] and not has_crashed]
-        names += [f"{files.name}/{index}" for files in self._sweeps(call)
-                  for index in files.called_back()]
-        if progress["variables"]:
-            names += sorted(self._ended_in_study(call).difference(dict(results)))
-        return [name for name in names if name != progress.get("ending")]
-
     def _restore(self, earlier: dict[str, Any], path: str, progress: dict[str, Any]) -> None:
-        if any(files.has("variables") or files.has("callbacks") for files in self._sweeps(earlier)):
+        ended = EndedTrials(self._run, earlier, self._study)
+        if any(files.has("variables") or files.has("callbacks") for files in ended.sweeps):
             raise CannotResume("an earlier release of winnow saved the script's variables")
-        if (self._callbacks or progress["variables"]) and (
-                unsaved := self._unsaved_trials(earlier, progress)):
+        if (self._callbacks or progress["variables"]) and (unsaved := ended.unsaved(progress)):
             raise CannotResume(f"the script was killed at the end of trial {unsaved[0]}, or in its "
                                "callbacks")
         if not earlier["done"]:
@@ -305,9 +270,9 @@ class CallRecord:
             return None
         earlier: dict[str, Any] = calls[index]
         notice = self._keep_earlier_names(earlier) if driver.is_exact else None
-        if not earlier["done"]:
-            self._settle_prepared_snapshot(earlier)
         path = self._snapshot_path(earlier)
+        if not earlier["done"]:
+            EndedTrials(self._run, earlier, self._study).settle_snapshot(path + _PREPARED, path)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
         progress = read_snapshot(path)
         changes = " and ".join(self._changes(earlier, progress["variables"]))
