@@ -231,7 +231,7 @@ class OptimizeCall:
             self._study, {f"{sweep.files.name}/{index}" for index in indexes})
         if kept and "user_attrs" in self._call.words:
             notify(f"an interrupted trial had set {quoted(kept)} in study.user_attrs, which "
-                   "cannot be undone; if that misleads it when it runs again, use --new")
+                   "cannot be undone, so it finds that value when it runs again")
 
     def _add_to_replay(self, error: BaseException | None) -> None:
         self._driver.replayed.append({

@@ -34,8 +34,8 @@ _TEXTS = {
                "not see that. If it needs those changes, use --new {for_driver} with an empty "
                "study, or return numbers with trial.set_user_attr and models in a file for each "
                "trial",
-    "scratch": "trials such as {1} set {0} only in their own processes. For a final fit, give it "
-               "study.best_params, and any constants that the objective sets",
+    "scratch": "trials such as {1} set {0} only in their own processes. Before a final fit, set "
+               "the best parameters again, and any constants that the objective sets",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "
