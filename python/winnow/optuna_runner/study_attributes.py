@@ -51,7 +51,8 @@ def _store(study: Any, key: str, text: str | None) -> None:
         from optuna.storages._rdb.models import StudyUserAttributeModel
         table = StudyUserAttributeModel.__table__
         with engine.begin() as connection:
-            connection.execute(table.delete().filter_by(study_id=study._study_id, key=key))
+            connection.execute(table.delete().where(
+                (table.c.study_id == study._study_id) & (table.c.key == key)))
 
 
 class StudyAttributes:
