@@ -65,7 +65,7 @@ class StudyAttributes:
         self._repeated: list[dict[str, Any]] = []  # The script's writes while it catches up.
 
     def _load(self) -> list[dict[str, Any]]:
-        """Drops the changes from the first call on that the script makes anew."""
+        """Drops the changes of calls that are no longer recorded, and all later ones."""
         entries, calls = list(read_json_lines(self._path)), self._driver.run.record["calls"]
         kept = [one for one in entries if calls and one["step"] <= 2 * len(calls)]
         if len(kept) < len(entries):
