@@ -193,6 +193,17 @@ enum err_code sweep_file_load(const struct opts *opts,
                                   err);
 }
 
+/* Whether --continue would change nothing for the sweep as it is now. A coordinator
+ * that names no decision may be too old for that option. */
+static bool continues_anyway(enum file_decision decision,
+                             const json_t *sweep,
+                             const json_t *earlier)
+{
+    return json_str(earlier, "decision") != NULL && !start_has_ended(sweep)
+           && (decision == FILE_RESUME
+               || (decision == FILE_EDIT && !start_is_held(sweep)));
+}
+
 enum err_code earlier_sweep_choose(const struct opts *opts,
                                    const struct where *where,
                                    struct start_request *request,
@@ -207,6 +218,11 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
     enum file_decision decision =
         *wish == WISH_NEW ? FILE_NEW : start_decide(where, file, spec, sweep, &earlier);
     const char *keys = json_text(earlier, "differs");
+    /* The submission may wait for space or a lock. If the sweep ends meanwhile, the
+     * file must not start a new one. */
+    if (continues_anyway(decision, sweep, earlier)) {
+        *wish = WISH_CONTINUE;
+    }
     if (decision == FILE_ASK && *wish == WISH_NONE && may_ask(opts)) {
         *wish = ask_to_continue(spec->name, earlier);
         if (*wish == WISH_NONE) {
@@ -261,9 +277,8 @@ void earlier_sweep_offer_stop(const struct opts *opts,
     IGNORE_ERR(where_call(where, "ls", NULL, &sweeps, NULL), "then there are none");
     for (size_t i = 0; i < json_array_size(sweeps); i++) {
         const json_t *sweep = json_array_get(sweeps, i);
-        if (strcmp(json_text(sweep, "name"), name) == 0
-            && strcmp(json_text(sweep, "state"), "running") == 0
-            && !json_flag(sweep, "interrupted") && json_str(sweep, "owner") == NULL) {
+        if (strcmp(json_text(sweep, "name"), name) == 0 && start_is_held(sweep)
+            && json_str(sweep, "owner") == NULL) {
             offer_stop(opts, where, sweep);
         }
     }

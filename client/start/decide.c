@@ -12,6 +12,12 @@ bool start_has_ended(const json_t *sweep)
     return strcmp(state, "running") != 0 && strcmp(state, "paused") != 0;
 }
 
+bool start_is_held(const json_t *sweep)
+{
+    return strcmp(json_text(sweep, "state"), "running") == 0
+           && !json_flag(sweep, "interrupted");
+}
+
 enum file_decision start_decide(const struct where *where,
                                 const struct spec_file *file,
                                 const struct sweep_spec *spec,

@@ -18,5 +18,7 @@ enum file_decision start_decide(const struct where *where,
                                 json_t **earlier_out);
 
 bool start_has_ended(const json_t *sweep);
+/* Whether a command or a coordinator is running it. */
+bool start_is_held(const json_t *sweep);
 
 #endif

@@ -37,11 +37,6 @@ static bool has_only_failed(const json_t *cell)
                   == 0;
 }
 
-static bool is_held(const json_t *cell)
-{
-    return has_state(cell, "running") && !json_flag(cell, "interrupted");
-}
-
 /* Whether --new asks for another matrix, and not for some cells of this one. */
 static bool wants_new_matrix(const struct matrix_start *start)
 {
@@ -139,7 +134,7 @@ take_stored(struct matrix_start *start, size_t index, json_t *row, bool is_same)
                              .state = has_state(row, "finished") ? SWEEP_FINISHED
                                                                  : SWEEP_RUNNING,
                              .change = CHANGE_FIXED,
-                             .is_held = is_held(row),
+                             .is_held = start_is_held(row),
                              .is_empty = has_only_failed(row) };
     if (stored == NULL) {
         cell->cause = mem_strdup("project");
@@ -195,7 +190,7 @@ apply_match(struct matrix_start *start, size_t index, json_t *same, json_t *outd
     if (outdated != NULL) {
         json_put_bool(outdated, "has_successor", true);
     }
-    bool displaces = row != outdated && is_held(outdated);
+    bool displaces = row != outdated && start_is_held(outdated);
     if (displaces || decide_cell(start, index) == FILE_REFUSE) {
         const char *name = json_text(displaces ? outdated : row, "name");
         bool may_continue = !displaces && start->wish == WISH_NONE

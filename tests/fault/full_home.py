@@ -180,6 +180,30 @@ def interrupted_while_waiting(lab):
     assert not re.search("waiting for 0|artifact_refused", run.err()), run.err()
 
 
+def stopped_while_starting(lab, trials=4):
+    """The command has found an unfinished sweep, and must not start a second one."""
+    script = "[ {x} -lt 3 ] || until [ -e gate ]; do sleep 0.05; done; echo {x} >>started; "
+    lab.write("s.yaml", grid("s", 4, 1, script + "echo value=1"))
+    run = lab.start(*RUN)
+    wait_for("two results", lambda: lab.lines("started") and lab.counts()["finished"] == 2)
+    run.end()
+    lab.write("gate", "")
+    lab.write("s.yaml", grid("s", trials, 1, script + "echo value=1"))
+    run = lab.start(*RUN, env=faulty_env(
+        lab, WINNOW_FAULT="write:1:ENOSPC:always", WINNOW_FAULT_UNTIL=lab.path("has-space"),
+        WINNOW_FAULT_UNDER=os.path.join(lab.home, "agent", "identity")))
+    run.wait_err("identity.waits")
+    lab.winnow("stop", "s")
+    lab.write("has-space", "")
+    equal(run.wait(), 0, run.err())
+    equal(sorted(lab.lines("started")), [str(x + 1) for x in range(trials)])
+    equal([sweep["trials"]["finished"] for sweep in lab.json("ls")], [trials])
+
+
+def stopped_while_starting_an_edit(lab):
+    stopped_while_starting(lab, trials=5)
+
+
 def lost_files_are_reported(lab):
     disk = HomeDisk(lab, "32M")
     gated(lab, after="seq 1000000; seq 1000000 >model; ", trials=2, more="artifacts: [model]\n")
@@ -208,4 +232,5 @@ small_disk.enter()
 main(*variants(keeps_results_and_continues), *variants(commands_without_a_coordinator),
      removal_behind_a_waiting_write, lost_results_are_reported, pending_files_arrive_later,
      lost_files_are_reported, every_call_names_a_quota, resume_delivers_pending_files,
-     *variants(failed_saves_run_again)[:2], interrupted_while_waiting)
+     *variants(failed_saves_run_again)[:2], interrupted_while_waiting, stopped_while_starting,
+     stopped_while_starting_an_edit)
