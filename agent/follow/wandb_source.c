@@ -287,9 +287,11 @@ static enum err_code install_hook(const char *dir, struct err *err)
         return code;
     }
     AUTO_FD int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    return fd >= 0
-               ? fsx_write_all(fd, embedded_wandb_hook, embedded_wandb_hook_len, err)
-               : err_set_errno(err, errno, "cannot write '%s'", path);
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot write '%s'", path);
+    }
+    code = fsx_write_all(fd, embedded_wandb_hook, embedded_wandb_hook_len, err);
+    return code == ERR_OK ? ERR_OK : err_wrap(err, "'%s'", path);
 }
 
 enum err_code wandb_source_create(const struct sweep_spec *spec,

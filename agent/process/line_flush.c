@@ -69,10 +69,13 @@ put_file(const char *dir, const char *name, struct str bytes, struct err *err)
         return ERR_OK;
     }
     AUTO_FD int fd = open(begun, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0700);
-    enum err_code code = fd >= 0
-                             ? fsx_write_all(fd, bytes.ptr, bytes.len, err)
-                             : err_set_errno(err, errno, "cannot write '%s'", begun);
-    if (code == ERR_OK && rename(begun, path) != 0) {
+    if (fd < 0) {
+        return err_set_errno(err, errno, "cannot write '%s'", begun);
+    }
+    enum err_code code = fsx_write_all(fd, bytes.ptr, bytes.len, err);
+    if (code != ERR_OK) {
+        err_wrap(err, "'%s'", path);
+    } else if (rename(begun, path) != 0) {
         code = err_set_errno(err, errno, "cannot write '%s'", path);
     }
     if (code != ERR_OK) {
