@@ -139,10 +139,13 @@ class Walk:
         names = self.with_state("running")
         if names:
             name, verb = self.random.choice(names), self.random.choice(["pause", "stop"])
+            command = self.commands.get(name)
+            if command:  # If it found the sweep stopped, it would start a new one.
+                wait_for("its first message", lambda: command.err() or not command.alive())
             self.winnow(verb, name, causes=[EXITED, "finished", "paused"])
-            if name in self.commands:  # it would wait for a resume
-                self.commands[name].signal(signal.SIGTERM)
-                self.signalled.add(self.commands[name])
+            if command:  # it would wait for a resume
+                command.signal(signal.SIGTERM)
+                self.signalled.add(command)
 
     def backup(self):
         copy = os.path.join(self.random.choice([self.lab.folder, self.disk.path]), "copy")
@@ -182,7 +185,9 @@ class Walk:
     # ---- checks ----
 
     def list_sweeps(self):
-        self.sweeps = {sweep["name"]: sweep for sweep in self.get("winnow/v1/sweeps")}
+        listed = self.get("winnow/v1/sweeps")
+        self.sweeps = {sweep["name"]: sweep for sweep in listed}
+        assert len(self.sweeps) == len(listed), f"a sweep was started twice: {listed}"
         return self.sweeps
 
     def check_integrity(self, home):
