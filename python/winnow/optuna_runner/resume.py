@@ -97,14 +97,17 @@ class CallRecord:
         used = variables.dependencies(self._arguments["func"])
         digest = TimelessDigester(is_user_file).digest
         attributes = study.user_attrs if "user_attrs" in used.words else {}
+        named = used.strings().intersection(attributes)
+        digests = {f"study.user_attrs[{key}]": digest(attributes[key])
+                   for key in named or attributes}
         return {**self.signature, "code": code_hashes(used, ranges=True),
                 "imports": import_hashes([name for name in self._unused.needed_imports
                                           if module_at_first_sight(name) is None], ranges=True),
                 "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "datasets": dataset_digests(used, self._unused.names),
-                "attributes": {f"study.user_attrs[{key}]": digest(attributes[key])
-                               for key in used.strings().intersection(attributes)},
+                "attributes": digests if named else {},
+                "unnamed_attributes": {} if named else digests,
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -202,8 +205,9 @@ class CallRecord:
                   and (earlier["done"] or name not in state)]
         inputs += _edited(earlier, now, "datasets")
         # A study that the script loads has later values.
-        if self._run.record.get("edited") and (
-                self._driver.studies.is_past(self._study) or not self._has_trials_of(earlier)):
+        compares_attributes = self._run.record.get("edited") and (
+            self._driver.studies.is_past(self._study) or not self._has_trials_of(earlier))
+        if compares_attributes:
             inputs += _edited(earlier, now, "attributes")
         cached = _edited(earlier, now, "caches")
         if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
@@ -223,6 +227,11 @@ class CallRecord:
                  "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),
                  "the setting": self._changed_settings(earlier, now["settings"])}
+        if compares_attributes and not any(found.values()) and (
+                unnamed := _edited(earlier, now, "unnamed_attributes")):
+            self._driver.warn_once("attributes", f"{quoted(unnamed)} has changed since the earlier "
+                                   "run, whose trials are kept; if the objective reads that, use "
+                                   "--new")
         return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
 
     def _restore(self, earlier: dict[str, Any], path: str, progress: dict[str, Any]) -> None:

@@ -605,6 +605,25 @@ def an_edited_attribute_starts_again(lab):
     equal(output, "100.0\n")
 
 
+def an_unnamed_attribute_gives_a_warning(lab):
+    for scale, end, status, warnings in (1, "typo", 1, 0), (1, "tpyo", 1, 0), (100, "", 0, 1):
+        write(lab, f"""
+            study = optuna.create_study()
+            study.set_user_attr("start", {scale})
+            study.optimize(lambda trial: sum([], **trial.study.user_attrs), n_trials=1)
+            {end}
+        """)
+        messages = tune(lab, status=status)[2]
+        equal(messages.count("'study.user_attrs[start]' has changed"), warnings, messages)
+    write(lab, """
+        study = optuna.create_study()
+        study.set_user_attr("start", 100)
+        study.optimize(lambda trial: sum([], **trial.study.user_attrs), n_trials=1)
+        print(study.best_value)
+    """)
+    equal(tune(lab, "--new")[1], "100.0\n")
+
+
 def lost_variables_are_named_again(lab):
     write(lab, """
         results = []
@@ -655,4 +674,5 @@ else:
          modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial,
          attributes_of_a_stored_study_come_back, earlier_code_sees_earlier_attributes,
          workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
-         an_edited_attribute_starts_again, a_moved_call_with_no_trials_left_is_the_same)
+         an_edited_attribute_starts_again, a_moved_call_with_no_trials_left_is_the_same,
+         an_unnamed_attribute_gives_a_warning)
