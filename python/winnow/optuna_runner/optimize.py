@@ -292,19 +292,27 @@ class OptimizeCall:
 
     # ---- resuming ----
 
+    def _restore_attrs(self, packed: dict[str, Any]) -> None:
+        """Those of a study in memory. An edited setup keeps the keys that no trial has changed."""
+        if self._run.record.get("edited"):
+            first = SweepDirectory(os.path.join(self._run.directory, self._record["sweeps"][0]))
+            setup = read_pickle(first.path("job"))["calls"][-1]["study"]["user_attrs"]
+            packed = {**packed, "user_attrs": {
+                key: value for key, value in packed["user_attrs"].items()
+                if value != setup.get(key)}}
+        self._codec.set_study_attrs(self._study._storage, self._study._study_id, packed)
+
     def _load_results(self, sweep: _Sweep) -> None:
-        study, codec = self._study, self._codec
         for entry in sweep.files.results():
             self._started = time.monotonic() - entry["elapsed"]
             if self._count < self._call.progress["count"]:
                 self._warnings.check_stored(self._store(entry, sweep),
                                             f"{sweep.files.name}/{entry['index']}")
-                self._progress.update(entry["elapsed"], study)
+                self._progress.update(entry["elapsed"], self._study)
             else:
                 sweep.unhandled.append(entry)
         if self._is_in_memory and sweep.files.has("study"):
-            codec.set_study_attrs(study._storage, study._study_id,
-                                  read_pickle(sweep.files.path("study")))
+            self._restore_attrs(read_pickle(sweep.files.path("study")))
 
     def _add_earlier_trials(self, sweep: _Sweep) -> None:
         """Those that callbacks had added before the sweep began."""
@@ -327,7 +335,7 @@ class OptimizeCall:
         self._deferred = list(map(self._codec.unpack_trial, progress.get("deferred", [])))
         self._study._stop_flag |= progress.get("stop", False)
         if attrs := progress.get("attrs"):
-            self._codec.set_study_attrs(self._study._storage, self._study._study_id, attrs)
+            self._restore_attrs(attrs)
         if progress.get("error") and self.error is None:
             self.error = self._codec.unpack_error(*progress["error"])
         if progress.get("generators"):

@@ -624,6 +624,26 @@ def an_unnamed_attribute_gives_a_warning(lab):
     equal(tune(lab, "--new")[1], "100.0\n")
 
 
+def an_edited_attribute_is_not_restored(lab):
+    for slots in "12":
+        for note, end, status, options in ("old", "typo", 1, ["--new"]), ("new", "", 0, []):
+            write(lab, f"""
+                def objective(trial):
+                    print("trial")
+                    trial.study.set_user_attr("count", 1)
+                    return 0
+                study = optuna.create_study()
+                study.set_user_attr("count", 0)
+                study.set_user_attr("note", "{note}")
+                study.optimize(objective, n_trials=2)
+                study.optimize(objective, n_trials=1)
+                {end}
+                print(study.user_attrs)
+            """)
+            output = tune(lab, "--slots", slots, *options, status=status)[1]
+        equal(output, "{'count': 1, 'note': 'new'}\n")
+
+
 def lost_variables_are_named_again(lab):
     write(lab, """
         results = []
@@ -675,4 +695,4 @@ else:
          attributes_of_a_stored_study_come_back, earlier_code_sees_earlier_attributes,
          workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
          an_edited_attribute_starts_again, a_moved_call_with_no_trials_left_is_the_same,
-         an_unnamed_attribute_gives_a_warning)
+         an_unnamed_attribute_gives_a_warning, an_edited_attribute_is_not_restored)
