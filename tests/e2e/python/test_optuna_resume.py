@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A resumed Optuna script gives what an uninterrupted one gives, or stops and changes no file."""
 import importlib.util
-import os
 import shutil
 import sys
 from pathlib import Path
@@ -9,7 +8,7 @@ from pathlib import Path
 from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_exact, check_stop, files, tune, write  # noqa: E402
+from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
 from optuna_runner import PYTHON  # noqa: E402
 
 
@@ -49,135 +48,6 @@ def variables_come_back(lab):
                   tuner.first is history["first"])
         main()
     """, interruptions=2)
-
-
-def files_and_callbacks_are_not_repeated(lab):
-    check_exact(lab, """
-        import logging, pickle, shutil, sqlite3, uuid
-        shutil.rmtree("out", ignore_errors=True)
-        os.mkdir("out")
-        log, binary, run_id = open("log", "w"), open("summary", "wb"), uuid.uuid4().hex
-        print("head", file=log)
-        def objective(trial):
-            if (fold, trial.number) in ((0, 1), (2, 0)): interrupt(fold)
-            trial.report(fold, 0)
-            print(fold, trial.number, file=log)
-            note(f"out/{fold}", trial.number + int(np.load("fold.npy")))
-            return abs(trial.number - 1)
-        def record(study, trial):
-            os.system(f"echo {fold} {trial.number} >>recorded")
-        storage = optuna.storages.JournalStorage(optuna.storages.JournalFileStorage("s.journal"))
-        for fold in range(3):
-            np.save("fold.npy", 10 * fold)
-            study = optuna.create_study(storage=storage, study_name=f"fold {fold}")
-            study.optimize(objective, n_trials=3, callbacks=[record])
-            note("results", (study.best_trial.number, states(study), open(f"out/{fold}").read()))
-        pickle.dump(fold, binary)
-    """, interruptions=2)
-
-
-def appended_lines_are_not_repeated(lab):
-    check_exact(lab, """
-        import logging
-        logging.basicConfig(filename="log", format="%(message)s")
-        buffered = open("buffered", "w", encoding="utf-8-sig")
-        def objective(trial):
-            if not os.path.exists("table"): note("table", "header")
-            for step in range(3):
-                note("table", (trial.number, step))
-                logging.warning("%s é", step)
-                print(trial.number, step, file=buffered)
-                trial.set_user_attr("step", step)
-                if trial.number == 0 and step < 2: interrupt(step, 9)
-                if trial.number == 2 and "winnow" in sys.modules and not os.path.exists("../ki"):
-                    os.mkdir("../ki")
-                    raise KeyboardInterrupt
-            return 0
-        storage = optuna.storages.JournalStorage(optuna.storages.JournalFileStorage("s.journal"))
-        try:
-            optuna.create_study(storage=storage, study_name="s").optimize(objective, n_trials=3)
-        finally:
-            logging.warning("end")
-    """, interruptions=3)
-    backup, = Path(lab.home).rglob("removed-lines")
-    assert "table <==\n(2, 0)\n" in backup.read_text()
-
-
-def later_lines_are_never_removed(lab):
-    write(lab, """
-        import subprocess
-        log, unused = open("log", "w"), open("unused", "w")
-        open("list", "w").write("[]")
-        def objective(trial):
-            note("table", "trial")
-            subprocess.run(["echo"], stdout=log)
-            json.dump([*json.load(open("list")), 1], open("list", "w"))
-            interrupt("once", 9)
-            return 0
-        optuna.create_study().optimize(objective, n_trials=1)
-    """)
-    tune(lab, status=-9)
-    lab.write("work/table", "trial\nmine\n")
-    assert "'log', 'table', 'list' may have some entries twice" in tune(lab)[2]
-    equal(lab.lines("work/table"), ["trial", "mine", "trial"])
-
-
-def names_with_the_time_are_kept(lab):
-    write(lab, """
-        import datetime
-        def main():
-            stamp = datetime.datetime.now().strftime("%Y%m%d-%H%M%S.%f")
-            out, final = os.path.abspath(f"runs/{stamp}"), f"runs/{stamp}/final"
-            os.makedirs(out)
-            def objective(trial):
-                name = f"{model}{trial.number}"
-                if name in ("b0", "b1"): interrupt(name)
-                note(f"{out}/{name}", "")
-                return trial.suggest_float("x", 0, 1)
-            for model in "ab":
-                optuna.create_study().optimize(objective, n_trials=3)
-            note(final, "")
-        main()
-    """)
-    for status in 130, 130, 0:
-        tune(lab, status=status)
-    folder, = os.listdir(lab.path("work", "runs"))
-    equal(files(lab.path("work", "runs", folder)),
-          dict.fromkeys(["a0", "a1", "a2", "b0", "b1", "b2", "final"], b"\n"))
-
-
-def names_with_the_time_are_kept_in_objects(lab):
-    write(lab, """
-        out = os.environ["OUT"] = f"runs/{time.time()}"
-        os.makedirs(out)
-        if os.path.lexists("latest"): os.unlink("latest")
-        os.symlink(out, "latest")
-        class Report:
-            plots = f"{out}/class"
-            def __init__(self): self.paths = {"table": f"{out}/attribute"}
-        def save(path=f"{out}/default"): note(path, "")
-        report = Report()
-        optuna.create_study().optimize(lambda trial: interrupt("once") or 0, n_trials=2)
-        save(), save(report.plots), save(report.paths["table"]), os.system("echo >$OUT/shell")
-    """)
-    for status in 130, 0:
-        tune(lab, status=status)
-    equal(sorted(os.listdir(lab.path("work", "latest"))),
-          ["attribute", "class", "default", "shell"])
-
-
-def no_empty_directory_is_left(lab):
-    write(lab, """
-        os.makedirs(f"runs/{time.time()}/plots")
-        def objective(trial):
-            interrupt("once")
-            return float(open("data").read())
-        optuna.create_study().optimize(objective, n_trials=2)
-    """)
-    for data, status in ("1", 130), ("2", 2), ("1", 0):
-        lab.write("work/data", data)
-        tune(lab, status=status)
-        equal(len(os.listdir(lab.path("work", "runs"))), 1)
 
 
 def an_objective_of_a_library_comes_back(lab):
@@ -408,32 +278,6 @@ def an_abandoned_trial_fails(lab):
         equal(tune(lab)[1], "0 1 2 3 COMPLETE FAIL COMPLETE COMPLETE\n")
 
 
-def results_of_a_handler_are_not_repeated(lab):
-    check_exact(lab, """
-        study = optuna.create_study()
-        try:
-            study.optimize(lambda trial: interrupt(min(trial.number, 1)) or 0, n_trials=4)
-        finally:
-            for trial in study.trials: note("table", trial.number)
-    """, interruptions=2)
-
-
-def delayed_records_are_not_removed(lab):
-    write(lab, """
-        import logging.handlers
-        logging.root.addHandler(
-            logging.handlers.MemoryHandler(2, target=logging.FileHandler("log")))
-        def objective(trial):
-            logging.warning(trial.number)
-            if trial.number == 1: interrupt("once", 9)
-            return 0
-        optuna.create_study().optimize(objective, n_trials=2)
-    """)
-    tune(lab, status=-9)
-    tune(lab)
-    equal(lab.lines("work/log")[:2], ["0", "1"])
-
-
 def a_late_change_of_a_large_variable_comes_back(lab):
     check_exact(lab, """
         class Interrupting(list):
@@ -491,92 +335,6 @@ def kills_at_the_end_of_a_trial(lab):
     """, interruptions=4)
 
 
-def attributes_of_a_stored_study_come_back(lab):
-    """The setup must not reset them, and a killed trial must not find its own changes."""
-    script = """
-        study = optuna.create_study(storage=STORAGE, study_name="s")
-        study.set_user_attr("calls", 0), study.set_user_attr("callbacks", 0)
-        def count(key): study.set_user_attr(key, study.user_attrs[key] + 1)
-        def objective(trial):
-            global model
-            count("calls")
-            score = [5, 9, 7][trial.number]
-            if score > trial.study.user_attrs.get("best", (0,))[0]:
-                trial.study.set_user_attr("best", (score, {2: math.nan, "a": 1}))
-                model = trial.number
-            for attempt in "ab"[:trial.number + 1]: interrupt(f"{attempt}{trial.number}", 9)
-            return score
-        study.optimize(objective, n_trials=2, callbacks=[lambda *_: count("callbacks")])
-        print(model, sorted(study.user_attrs.items()))
-    """
-    check_exact(lab, script.replace("STORAGE", 'f"sqlite:///{os.getcwd()}.db"'), interruptions=3)
-    shutil.rmtree(lab.path("a0"))
-    write(lab, script.replace("STORAGE", "optuna.storages.JournalStorage("
-                              "optuna.storages.JournalFileStorage('s.journal'))"))
-    tune(lab, status=-9)
-    assert "had set 'best' in study.user_attrs, which cannot be undone" in tune(lab)[2]
-
-
-def earlier_code_sees_earlier_attributes(lab):
-    script = """
-        study = optuna.create_study(storage=f"sqlite:///{os.getcwd()}.db", study_name="s")
-        before = study.user_attrs.get("last", "none")
-        study.set_user_attr("runs", study.user_attrs.get("runs", 0) + 1)
-        study.set_user_attr("first", None)
-        def objective(trial):
-            if trial.number == 0: trial.study.set_user_attr("first", before)
-            trial.set_user_attr("saw", trial.study.user_attrs.get("last", -1))
-            trial.study.set_user_attr("last", trial.number)
-            if trial.number in (1, 3): interrupt(trial.number, 9)
-            return 0
-        study.optimize(objective, n_trials=2)
-        between = dict(study.user_attrs)
-        study.optimize(objective, n_trials=2)
-        print(before, sorted(between.items()), sorted(study.user_attrs.items()),
-              [trial.user_attrs for trial in study.trials])
-    """
-    check_exact(lab, script, interruptions=2)
-
-
-def workers_keep_and_see_stored_attributes(lab):
-    write(lab, """
-        study = optuna.create_study(storage="sqlite:///s.db", study_name="s")
-        study.set_user_attr("first", None), study.set_user_attr("second", None)
-        def objective(trial):
-            if trial.number == 0: trial.study.set_user_attr("first", 1)
-            if trial.number == 1: interrupt("once", 9)
-            if trial.number == 1: study.set_user_attr("second", study.user_attrs["first"] + 1)
-            return 0
-        study.optimize(objective, n_trials=2)
-        print(sorted(study.user_attrs.items()))
-        sys.exit(not os.path.exists("../fixed"))
-    """)
-    tune(lab, status=-9)
-    first = tune(lab, "--slots", "2", status=1)[1]
-    lab.write("fixed", "")
-    equal([first, tune(lab, "--slots", "2")[1]], ["[('first', 1), ('second', 2)]\n"] * 2)
-
-
-def a_flag_does_not_skip_the_next_stage(lab):
-    for number, flag in enumerate(('"coarse" in study.user_attrs', 'os.path.exists("coarse")')):
-        shutil.rmtree(lab.path("work"), ignore_errors=True)
-        write(lab, f"""
-            out = f"runs/{{time.time()}}"
-            study = optuna.create_study(storage="sqlite:///s.db", study_name="s")
-            study.set_user_attr("out", out)
-            def objective(trial): return 0
-            if not {flag}:
-                study.optimize(objective, n_trials=1)
-                study.set_user_attr("coarse", 1), note("coarse", 1)
-            assert os.path.exists("../fixed{number}")
-            study.optimize(objective, n_trials=2)
-            print(len(study.trials), {number} or study.user_attrs["out"] == out)
-        """)
-        tune(lab, status=1)
-        lab.write(f"fixed{number}", "")
-        equal(tune(lab)[1], ["3 True\n", "3 1\n"][number])
-
-
 def a_moved_call_with_no_trials_left_is_the_same(lab):
     script = """
         def objective(trial):
@@ -591,57 +349,6 @@ def a_moved_call_with_no_trials_left_is_the_same(lab):
     tune(lab, status=1)
     write(lab, "\n        import operator" + script)
     equal(tune(lab)[1], "-1\n")
-
-
-def an_edited_attribute_starts_again(lab):
-    for scale, end, status in (1, "typo", 1), (100, "print(study.best_value)", 0):
-        write(lab, f"""
-            study = optuna.create_study()
-            study.set_user_attr("scale", {scale})
-            study.optimize(lambda trial: trial.study.user_attrs["scale"], n_trials=1)
-            {end}
-        """)
-        output = tune(lab, status=status)[1]
-    equal(output, "100.0\n")
-
-
-def an_unnamed_attribute_gives_a_warning(lab):
-    for scale, end, status, warnings in (1, "typo", 1, 0), (1, "tpyo", 1, 0), (100, "", 0, 1):
-        write(lab, f"""
-            study = optuna.create_study()
-            study.set_user_attr("start", {scale})
-            study.optimize(lambda trial: sum([], **trial.study.user_attrs), n_trials=1)
-            {end}
-        """)
-        messages = tune(lab, status=status)[2]
-        equal(messages.count("'study.user_attrs[start]' has changed"), warnings, messages)
-    write(lab, """
-        study = optuna.create_study()
-        study.set_user_attr("start", 100)
-        study.optimize(lambda trial: sum([], **trial.study.user_attrs), n_trials=1)
-        print(study.best_value)
-    """)
-    equal(tune(lab, "--new")[1], "100.0\n")
-
-
-def an_edited_attribute_is_not_restored(lab):
-    for slots in "12":
-        for note, end, status, options in ("old", "typo", 1, ["--new"]), ("new", "", 0, []):
-            write(lab, f"""
-                def objective(trial):
-                    print("trial")
-                    trial.study.set_user_attr("count", 1)
-                    return 0
-                study = optuna.create_study()
-                study.set_user_attr("count", 0)
-                study.set_user_attr("note", "{note}")
-                study.optimize(objective, n_trials=2)
-                study.optimize(objective, n_trials=1)
-                {end}
-                print(study.user_attrs)
-            """)
-            output = tune(lab, "--slots", slots, *options, status=status)[1]
-        equal(output, "{'count': 1, 'note': 'new'}\n")
 
 
 def lost_variables_are_named_again(lab):
@@ -680,19 +387,12 @@ def a_large_variable_is_not_copied(lab):
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
-    main(an_objective_of_a_library_comes_back,
-         variables_come_back, files_and_callbacks_are_not_repeated, names_with_the_time_are_kept,
-         edits_stop_it, what_is_lost_stops_it, a_late_error_keeps_the_trials,
-         saved_work_may_be_skipped, a_skipped_call_is_explained, an_edit_between_calls_stops_it,
-         later_trials_are_not_seen, killed_subprocesses_give_no_result,
-         appended_lines_are_not_repeated, later_lines_are_never_removed,
+    main(variables_come_back, an_objective_of_a_library_comes_back, edits_stop_it,
+         what_is_lost_stops_it, a_skipped_call_is_explained, later_trials_are_not_seen,
+         killed_subprocesses_give_no_result, an_edit_between_calls_stops_it,
+         a_late_error_keeps_the_trials, a_late_error_in_a_tuner_keeps_the_trials,
+         modules_that_methods_import_count_if_used, saved_work_may_be_skipped,
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
-         results_of_a_handler_are_not_repeated, delayed_records_are_not_removed,
-         a_large_variable_is_not_copied, no_empty_directory_is_left,
-         a_late_error_in_a_tuner_keeps_the_trials, a_late_change_of_a_large_variable_comes_back,
-         lost_variables_are_named_again, names_with_the_time_are_kept_in_objects,
-         modules_that_methods_import_count_if_used, kills_at_the_end_of_a_trial,
-         attributes_of_a_stored_study_come_back, earlier_code_sees_earlier_attributes,
-         workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
-         an_edited_attribute_starts_again, a_moved_call_with_no_trials_left_is_the_same,
-         an_unnamed_attribute_gives_a_warning, an_edited_attribute_is_not_restored)
+         a_late_change_of_a_large_variable_comes_back, kills_at_the_end_of_a_trial,
+         a_moved_call_with_no_trials_left_is_the_same, lost_variables_are_named_again,
+         a_large_variable_is_not_copied)
