@@ -54,12 +54,54 @@ static char *warn_of_removed(const struct space *space, const json_t *trial)
                       (long long)json_int(trial, "number"), err.msg);
 }
 
-/* Other searches replace a cancelled trial, or do not need its point. */
-static char *warn_of_cancelled(const struct sweep_spec *spec, const json_t *sweep)
+/* The trial's point as text; NULL if an edit has removed it from the space. */
+static char *point_key(const struct space *space, const json_t *trial)
+{
+    AUTO_FREE double *x = mem_alloc_array(space->len, sizeof *x);
+    AUTO_STRBUF struct strbuf key = STRBUF_INIT(SIZE_MAX);
+    struct err err = { 0 };
+    if (point_from_json(space, json_object_get(trial, "params"), x, &err) != ERR_OK) {
+        return NULL;
+    }
+    for (size_t i = 0; i < space->len; i++) {
+        strbuf_addf(&key, "%a ", x[i]);
+    }
+    return strbuf_take(&key);
+}
+
+/* The points of the space whose trials were all cancelled. */
+static size_t count_cancelled_points(const struct space *space, const json_t *trials)
+{
+    AUTO_JSON json_t *tried = json_object();
+    AUTO_JSON json_t *missing = json_object();
+    for (size_t i = 0; i < json_array_size(trials); i++) {
+        const json_t *trial = json_array_get(trials, i);
+        AUTO_FREE char *key = point_key(space, trial);
+        if (key != NULL && strcmp(json_text(trial, "state"), "cancelled") != 0) {
+            json_put_bool(tried, key, true);
+            json_object_del(missing, key);
+        } else if (key != NULL && json_object_get(tried, key) == NULL) {
+            json_put_bool(missing, key, true);
+        }
+    }
+    return json_object_size(missing);
+}
+
+/* Other searches replace a cancelled trial, or do not need its point. An edited grid
+ * gives it a new trial. */
+static char *
+warn_of_cancelled(struct look *look, const struct sweep_spec *spec, const json_t *sweep)
 {
     long long count = json_int(json_object_get(sweep, "trials"), "cancelled");
+    AUTO_JSON json_t *trials = NULL;
     if (count == 0 || spec->sampler->count == NULL
         || strcmp(json_text(sweep, "state"), "finished") != 0) {
+        return NULL;
+    }
+    if (json_int(sweep, "revision") > 1
+        && look_ask(look, "trials", "sweep", json_text(sweep, "id"), &trials, NULL)
+               == ERR_OK
+        && count_cancelled_points(spec->space, trials) == 0) {
         return NULL;
     }
     return mem_printf("%lld trial%s cancelled, so the grid may lack points; see "
@@ -90,7 +132,7 @@ void result_notes_add(struct look *look, const json_t *sweep, json_t *findings)
     }
     const json_t *trial = json_is_array(best) ? json_array_get(best, 0) : best;
     add_note(notes, "stopping", warn_of_stopping(look, spec, sweep, trial));
-    add_note(notes, "cancelled", warn_of_cancelled(spec, sweep));
+    add_note(notes, "cancelled", warn_of_cancelled(look, spec, sweep));
     if (json_int(sweep, "revision") > 1) {
         add_note(notes, "outside", warn_of_removed(spec->space, trial));
     }

@@ -166,6 +166,28 @@ def stopped(lab):
           ("finished", [(x, y) for x in (1, 2) for y in (1, 2, 3)]))
 
 
+def cancelled_points(lab):
+    """Only those that the edited grid still has, and that no trial has run, give a warning."""
+    script = "while [ ! -e go{x} ]; do sleep 0.1; done; echo value={x}"
+    run = lab.start("run", lab.write("g.yaml", grid("g", 2, 1, script)), "--slots", "2")
+    wait_for("two running", lambda: lab.executing() == 2)
+    lab.winnow("stop", "g")
+    equal(run.wait(10), 1)
+    lab.write("go2", "")
+    lab.write("go3", "")
+    lab.winnow("edit", "g", "--set", "space.x={int: [2, 3]}", "--resume")
+    done = lab.winnow("resume", "g", "--slots", "2")
+    equal((lab.counts()["cancelled"], lab.counts()["finished"]), (2, 2))
+    assert "may lack points" not in done.out + done.err, done
+
+    lab.winnow("edit", "g", "--set", "space.x={int: [2, 4]}")
+    run = lab.start("resume", "g", "--slots", "2")
+    wait_for("the new point", lambda: lab.executing() == 1)
+    lab.winnow("stop", "g/4")
+    run.wait(10)
+    assert "may lack points" in run.out() + run.err(), run.err()
+
+
 def editor(lab):
     """$VISUAL on a terminal; a mistake keeps the text."""
     lab.winnow("run", sweep(lab), "--slots", "2")
@@ -188,4 +210,4 @@ def editor(lab):
     equal(lab.json("show", "s")["revision"], 2)
 
 
-main(finished, live, whole_file, refused, grid_grows, stopped, editor)
+main(finished, live, whole_file, refused, grid_grows, stopped, cancelled_points, editor)
