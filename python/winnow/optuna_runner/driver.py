@@ -171,7 +171,8 @@ class Driver:
         self.is_resumed = bool(self.run.record["calls"])
         if self.is_resumed and not self.options.quiet:
             notify(f"resuming the unfinished run of '{self.argv[0]}'; --new starts again")
-        for name in self.run.changed_environment() if self.is_resumed else ():
+        self.changed_environment = self.run.changed_environment() if self.is_resumed else []
+        for name in self.changed_environment:
             notify(f"the environment variable {name} has changed since the interrupted run, whose "
                    "trials are kept; if that affects their results, use --new")
         self.studies = ResumedStudies(self.run, self.is_catching_up)

@@ -35,6 +35,7 @@ from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
+from winnow.optuna_runner.setup_attributes import recorded_attributes
 from winnow.optuna_runner.state import (CALLED_BACK, EXIT_FILE, SweepDirectory, all_trials,
                                         read_pickle, user_modules, write_file)
 from winnow.optuna_runner.study_writer import StudyWriter, blank_trial, next_trial_id
@@ -293,14 +294,12 @@ class OptimizeCall:
     # ---- resuming ----
 
     def _restore_attrs(self, packed: dict[str, Any]) -> None:
-        """Those of a study in memory. An edited setup keeps the keys that no trial has changed."""
-        if self._run.record.get("edited"):
-            first = SweepDirectory(os.path.join(self._run.directory, self._record["sweeps"][0]))
-            setup = read_pickle(first.path("job"))["calls"][-1]["study"]["user_attrs"]
-            packed = {**packed, "user_attrs": {
-                key: value for key, value in packed["user_attrs"].items()
-                if value != setup.get(key)}}
-        self._codec.set_study_attrs(self._study._storage, self._study._study_id, packed)
+        """Those that trials have changed in a study in memory. The others may have been edited."""
+        setup = recorded_attributes(self._run, self._record)
+        changed = {key: value for key, value in packed["user_attrs"].items()
+                   if value != setup.get(key)}
+        self._codec.set_study_attrs(self._study._storage, self._study._study_id,
+                                    {**packed, "user_attrs": changed})
 
     def _load_results(self, sweep: _Sweep) -> None:
         for entry in sweep.files.results():

@@ -5,25 +5,29 @@ from __future__ import annotations
 
 import contextlib
 import io
+import json
 import os
 from typing import TYPE_CHECKING, Any
 
+from optuna.storages import InMemoryStorage
 from optuna.trial import TrialState
 
 from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
 from winnow._dependencies import module_at_first_sight
-from winnow._digest import TimelessDigester
+from winnow._digest import TimelessDigester, text_hash
 from winnow._fingerprint import code_hashes, import_hashes
 from winnow._native_datasets import dataset_digests
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
 from winnow._unused_members import UnusedMembers
 from winnow.optuna_runner import links, sweep_file, timestamps, variables
+from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.ended_trials import EndedTrials
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify, quoted
+from winnow.optuna_runner.setup_attributes import named_keys, reachable_keys, recorded_attributes
 from winnow.optuna_runner.snapshot import InUse, Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, all_trials
 
@@ -48,6 +52,10 @@ def _edited(earlier: dict[str, Any], now: dict[str, Any], part: str) -> list[str
     """Among the names that both identities have."""
     return [name for name, digest in now[part].items()
             if earlier.get(part, {}).get(name, digest) != digest]
+
+
+def _attribute_name(key: str) -> str:
+    return f"study.user_attrs[{key}]"
 
 
 class CallRecord:
@@ -90,24 +98,28 @@ class CallRecord:
                 and call["inputs"].get("objective") == self.signature["inputs"]["objective"]
                 for name in call.get("conflicts", [])]
 
+    def _attribute_digests(self) -> dict[str, str]:
+        values = self._study.user_attrs if "user_attrs" in self.words else {}
+        return {key: TimelessDigester(is_user_file).digest(values[key])
+                for key in reachable_keys(self._used, values)
+                if not is_clock_reading(self._driver.started, values[key])}
+
+    def _texts_digest(self) -> str:
+        return text_hash(json.dumps(self._driver.loaded.texts, sort_keys=True))
+
     def _identity(self) -> dict[str, Any]:
         """With what a sweep takes from the study, and keeps when it is resumed."""
         study, options = self._study, self._driver.options
         search = sweep_file.search_section(study, options)[0]
         used = variables.dependencies(self._arguments["func"])
         digest = TimelessDigester(is_user_file).digest
-        attributes = study.user_attrs if "user_attrs" in used.words else {}
-        named = used.strings().intersection(attributes)
-        digests = {f"study.user_attrs[{key}]": digest(attributes[key])
-                   for key in named or attributes}
         return {**self.signature, "code": code_hashes(used, ranges=True),
                 "imports": import_hashes([name for name in self._unused.needed_imports
                                           if module_at_first_sight(name) is None], ranges=True),
                 "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "datasets": dataset_digests(used, self._unused.names),
-                "attributes": digests if named else {},
-                "unnamed_attributes": {} if named else digests,
+                "attributes": self._attribute_digests(), "texts": self._texts_digest(),
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -183,6 +195,35 @@ class CallRecord:
             self._driver.loaded.reload_text(path)
             self._driver.warn_once("stamps", f"'{path}' keeps the time from the interrupted run")
 
+    def _is_edited(self, earlier: dict[str, Any]) -> bool:
+        """The script, a config that it has read, or an environment variable that it names."""
+        return bool(self._run.record.get("edited") or self._driver.changed_environment
+                    or earlier.get("texts") not in (None, self._texts_digest()))
+
+    def _changed_attributes(self, earlier: dict[str, Any]) -> list[str]:
+        """None of a study that the script loads, which has later values."""
+        if self._has_trials_of(earlier) and not self._driver.studies.is_past(self._study):
+            return []
+        return sorted(_edited(earlier, {"attributes": self._attribute_digests()}, "attributes"))
+
+    def _keep_earlier_attributes(self, earlier: dict[str, Any]) -> None:
+        """Without an edit, another value is a random one, such as a directory for the models."""
+        study = self._study
+        keys = [key for key in self._changed_attributes(earlier)
+                if isinstance(study._storage, InMemoryStorage)
+                or self._driver.study_attributes.was_set_by_script(study, key)]
+        if not keys or self._is_edited(earlier):
+            return
+        recorded = recorded_attributes(self._run, earlier)
+        for key in filter(recorded.__contains__, keys):
+            codec = Codec(self._arguments["func"])
+            value, name = codec.unpack(recorded[key]), _attribute_name(key)
+            if codec.lost:
+                raise CannotResume(f"'{name}' has changed, and cannot be pickled")
+            study.set_user_attr(key, value)
+            self._driver.warn_once(name, f"'{name}' keeps its value from the earlier run; if you "
+                                   "meant to change it, use --new")
+
     def _changed_settings(self, earlier: dict[str, Any], settings: dict[str, Any]) -> list[str]:
         changed = [key for key, value in earlier["settings"].items() if settings[key] != value]
         if not earlier["done"] and "direction" in changed:
@@ -204,11 +245,8 @@ class CallRecord:
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
         inputs += _edited(earlier, now, "datasets")
-        # A study that the script loads has later values.
-        compares_attributes = self._run.record.get("edited") and (
-            self._driver.studies.is_past(self._study) or not self._has_trials_of(earlier))
-        if compares_attributes:
-            inputs += _edited(earlier, now, "attributes")
+        attributes = self._changed_attributes(earlier) if self._is_edited(earlier) else []
+        inputs += map(_attribute_name, sorted(named_keys(self.objective_uses, attributes)))
         cached = _edited(earlier, now, "caches")
         if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
             self._driver.warn_once("caches", f"the cached value of {quoted(cached)} has changed "
@@ -227,8 +265,8 @@ class CallRecord:
                  "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),
                  "the setting": self._changed_settings(earlier, now["settings"])}
-        if compares_attributes and not any(found.values()) and (
-                unnamed := _edited(earlier, now, "unnamed_attributes")):
+        unnamed = sorted(map(_attribute_name, reachable_keys(self.objective_uses, attributes)))
+        if unnamed and not any(found.values()):
             self._driver.warn_once("attributes", f"{quoted(unnamed)} has changed since the earlier "
                                    "run, whose trials are kept; if the objective reads that, use "
                                    "--new")
@@ -299,6 +337,7 @@ class CallRecord:
             raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:
             self._restore(earlier, path, progress)
+            self._keep_earlier_attributes(earlier)
             self._keep_earlier_contents(earlier)
             links.restore(earlier.get("links", {}))
         else:

@@ -105,6 +105,10 @@ class StudyAttributes:
         return any(one["key"] == key and one["step"] % 2 and one["step"] > self._step
                    for one in self._changes(study, self._earlier))
 
+    def was_set_by_script(self, study: Any, key: str) -> bool:
+        """While it caught up. Otherwise the value in a storage may be from another program."""
+        return any(one["key"] == key for one in self._changes(study, self._repeated))
+
     def patch(self, optuna: Any) -> None:
         driver, original, stored = self._driver, optuna.Study.set_user_attr, optuna.Study.user_attrs
 

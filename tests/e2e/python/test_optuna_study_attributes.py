@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """A study's user attributes across a resume, and after an edit of the script."""
 import importlib.util
+import json
+import os
 import shutil
 import sys
 
@@ -128,23 +130,67 @@ def an_unnamed_attribute_gives_a_warning(lab):
 
 
 def an_edited_attribute_is_not_restored(lab):
-    for slots in "12":
-        for note, end, status, options in ("old", "typo", 1, ["--new"]), ("new", "", 0, []):
+    """Whatever its source. The objective does not read it, so there is no warning either."""
+    for slots, source in ("1", "'NOTE'"), ("2", "'NOTE'"), ("1", "os.readlink('../note')"):
+        for note, status, options in ("old", 1, ["--new"]), ("new", 0, []):
+            os.symlink(note, lab.path("link"))
+            os.replace(lab.path("link"), lab.path("note"))
             write(lab, f"""
                 def objective(trial):
                     print("trial")
-                    trial.study.set_user_attr("count", 1)
+                    if "never" in study.user_attrs: return study.user_attrs["never"]
+                    trial.study.set_user_attr("count", trial.study.user_attrs.get("count", 1))
                     return 0
                 study = optuna.create_study()
-                study.set_user_attr("count", 0)
-                study.set_user_attr("note", "{note}")
+                study.set_user_attr("note", {source.replace("NOTE", note)})
                 study.optimize(objective, n_trials=2)
                 study.optimize(objective, n_trials=1)
-                {end}
+                assert os.readlink("../note") == "new"
                 print(study.user_attrs)
             """)
-            output = tune(lab, "--slots", slots, *options, status=status)[1]
-        equal(output, "{'count': 1, 'note': 'new'}\n")
+            _, output, messages = tune(lab, "--slots", slots, *options, status=status)
+        equal(output, "{'note': 'new', 'count': 1}\n")
+        assert "user_attrs" not in messages, messages
+
+
+def an_edited_config_reaches_the_attributes(lab):
+    write(lab, """
+        study = optuna.create_study()
+        for key, value in json.load(open("config.json")).items(): study.set_user_attr(key, value)
+        def objective(trial):
+            print("trial")
+            study.set_user_attr("last", trial.number)
+            return study.user_attrs["scale"]
+        study.optimize(objective, n_trials=1)
+        print(study.best_value, study.user_attrs["note"], study.user_attrs["last"])
+        sys.exit(1)
+    """)
+    for scale, note, output in ((1, "old", "trial\n1.0 old 0\n"), (1, "new", "1.0 new 0\n"),
+                                (2, "new", "trial\n2.0 new 0\n")):
+        lab.write("work/config.json", json.dumps({"scale": scale, "note": note}))
+        equal(tune(lab, status=1)[1], output)
+
+
+def a_random_attribute_comes_back(lab):
+    """If trials or callbacks read it. Like a variable, another one gets its new value."""
+    for number, storage in enumerate((None, "sqlite:///s.db")):
+        write(lab, f"""
+            study = optuna.create_study(storage={storage!r}, study_name="s")
+            values = {{key: os.urandom(8).hex() for key in ("trials", "callbacks", "unread")}}
+            for key, value in values.items(): study.set_user_attr(key, value)
+            def objective(trial):
+                if trial.number == 0: interrupt({number})
+                trial.set_user_attr("saw", study.user_attrs["trials"])
+                return 0
+            def callback(study, trial): note("seen{number}", study.user_attrs["callbacks"])
+            study.optimize(objective, n_trials=2, callbacks=[callback])
+            print(len({{trial.user_attrs["saw"] for trial in study.trials}}),
+                  len(set(open("seen{number}"))), study.user_attrs["unread"] == values["unread"])
+        """)
+        tune(lab, status=130)
+        _, output, messages = tune(lab)
+        equal(output, "1 1 True\n")
+        equal(messages.count("keeps its value from the earlier run"), 2, messages)
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -153,4 +199,5 @@ else:
     main(attributes_of_a_stored_study_come_back, earlier_code_sees_earlier_attributes,
          workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
          an_edited_attribute_starts_again, an_unnamed_attribute_gives_a_warning,
-         an_edited_attribute_is_not_restored)
+         an_edited_attribute_is_not_restored, an_edited_config_reaches_the_attributes,
+         a_random_attribute_comes_back)
