@@ -25,6 +25,7 @@ from winnow._program import WinnowError
 from winnow._reads import ReadObserver
 from winnow.optuna_runner import agent, sweep_file, termination
 from winnow.optuna_runner.codec import RESULT_TAG, Codec
+from winnow.optuna_runner.pruning import AgentPruner
 from winnow.optuna_runner.script import user_traceback
 from winnow.optuna_runner.state import SweepDirectory, user_modules
 from winnow.optuna_runner.study_writer import blank_trial
@@ -87,11 +88,6 @@ class AgentSampler(optuna.samplers.BaseSampler):
             _process_constraints_after_trial(function, study, trial, state)
 
 
-class AgentPruner(optuna.pruners.BasePruner):
-    def prune(self, study: Any, trial: Any) -> bool:
-        return agent.should_stop()
-
-
 def log_param(name: str, distribution: Any, value: Any) -> None:
     spec = parameter_spec(distribution)
     number = distribution.to_internal_repr(value)
@@ -106,7 +102,8 @@ class _ConnectedTrial:
 
     def __init__(self, study: Any, trial_id: int, job: dict[str, Any]) -> None:
         self._study = study
-        self._pruner = study.pruner if job.get("uses_script_pruner") else AgentPruner()
+        self._agent_pruner = AgentPruner(study.pruner if job.get("batches_reports") else None)
+        self._pruner = study.pruner if job.get("uses_script_pruner") else self._agent_pruner
         self._lock = threading.RLock()
         self._environment = agent.environment()
         # Repeats of earlier releases' trials must keep their values.
@@ -144,7 +141,12 @@ class _ConnectedTrial:
         count = len(reported)
         original(value, step)
         if len(reported) > count:
-            agent.log_metric(sweep_file.STEP_METRIC, value, int(step))
+            self._agent_pruner.report(float(value), int(step))
+
+    def send_reports(self) -> None:
+        """Without an agent, the trial's result must still be stored."""
+        with contextlib.suppress(WinnowError), self.asking_winnow():
+            self._agent_pruner.send()
 
     def should_prune(self, original: Any) -> Any:
         return original()
@@ -307,6 +309,7 @@ class Call:
             _running[id(self._trial)] = self._connected
             try:
                 self._evaluate()
+                self._connected.send_reports()
                 on_return()
             finally:
                 del _running[id(self._trial)]

@@ -33,6 +33,7 @@ from winnow.optuna_runner.conflicts import ALTERNATIVES, Conflicts, readable
 from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
+from winnow.optuna_runner.pruning import EQUIVALENT_PRUNERS
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
 from winnow.optuna_runner.setup_attributes import recorded_attributes
@@ -456,10 +457,12 @@ class OptimizeCall:
         """winnow's pruners see only their sweep, whereas the script's sees the whole study."""
         earlier = [trial for trial in all_trials(self._study) if not sweep.writer.owns(trial)]
         pruner = sweep_file.stop_section(self._study, self._options).get("pruner")
+        is_set = any(key.startswith("stop.") for key in self._options.settings)
+        sweep.job["batches_reports"] = (
+            self._place is Place.DRIVER and pruner in EQUIVALENT_PRUNERS and not is_set)
         if pruner in ("none", "threshold") or not any(one.intermediate_values for one in earlier):
             return
-        if self._place is Place.REPLAY or any(
-                key.startswith("stop.") for key in self._options.settings):
+        if self._place is Place.REPLAY or is_set:
             self._driver.warn_once("pruner", f"the pruner of sweep {sweep.files.name} does not "
                                    "compare with the study's earlier trials, so it may prune less "
                                    "than Optuna")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Calls of Optuna's optimize that end early, or that continue a study."""
 import importlib.util
+import json
 import subprocess
 import sys
 
@@ -125,6 +126,28 @@ def pruners_see_earlier_calls(lab):
         assert "pruner" not in result.err, result
 
 
+def quick_steps_are_all_stored_and_pruned_as_by_optuna(lab):
+    for pruner in "MedianPruner(2, 5, 3)", "PercentilePruner(30.0, 2)", "ThresholdPruner(-4, 4)":
+        printed = run(lab, f"""
+            def objective(trial):
+                generator, value = random.Random(trial.number), 0
+                for step in range(40):
+                    value += generator.uniform(-1, 1)
+                    trial.report(value, step)
+                    if trial.should_prune(): raise optuna.TrialPruned
+                return value
+            study = optuna.create_study(pruner=optuna.pruners.{pruner})
+            study.optimize(objective, n_trials=8)
+            print(json.dumps([len(trial.intermediate_values) for trial in study.trials]))
+        """, slots=1).out
+        equal(printed, subprocess.check_output([PYTHON, "tune.py"], cwd=lab.folder, text=True))
+        steps, trials = json.loads(printed), lab.json("trials")
+        equal([metric["count"] for number in range(8) for metric in lab.json(
+            "metrics", f"last/{number}") if metric["key"] == "intermediate"], steps)
+        causes = [trial["cause"] for trial in trials if trial["state"] == "pruned"]
+        assert causes and all("intermediate" in cause for cause in causes), causes
+
+
 def tables_have_optunas_columns(lab):
     printed = run(lab, """
         study = optuna.create_study()
@@ -240,4 +263,5 @@ else:
          a_timeout_applies_while_trials_run, best_refers_to_the_study, a_partial_front_is_named,
          pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure,
          dropped_files_of_the_front_are_named, only_inputs_are_part_of_the_code,
-         files_count_as_they_were_loaded, an_edit_in_the_first_trial_is_noticed)
+         files_count_as_they_were_loaded, an_edit_in_the_first_trial_is_noticed,
+         quick_steps_are_all_stored_and_pruned_as_by_optuna)
