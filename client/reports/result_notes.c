@@ -100,8 +100,10 @@ warn_of_cancelled(struct look *look, const struct sweep_spec *spec, const json_t
     }
     if (json_int(sweep, "revision") > 1
         && look_ask(look, "trials", "sweep", json_text(sweep, "id"), &trials, NULL)
-               == ERR_OK
-        && count_cancelled_points(spec->space, trials) == 0) {
+               == ERR_OK) {
+        count = (long long)count_cancelled_points(spec->space, trials);
+    }
+    if (count == 0) {
         return NULL;
     }
     return mem_printf("%lld trial%s cancelled, so the grid may lack points; see "

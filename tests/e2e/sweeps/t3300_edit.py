@@ -185,7 +185,7 @@ def cancelled_points(lab):
     wait_for("the new point", lambda: lab.executing() == 1)
     lab.winnow("stop", "g/4")
     run.wait(10)
-    assert "may lack points" in run.out() + run.err(), run.err()
+    assert "1 trial was cancelled" in run.out() + run.err(), run.err()
 
 
 def editor(lab):
