@@ -15,12 +15,13 @@ at `optimize`. Optuna is imported only when the script imports it.
 | driver, optimize, sweep_file, study_writer | The driver |
 | resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
 | study_names, study_attributes | The same for a study in a storage |
+| random_names, setup_attributes | What a resumed script makes or sets differently |
 | ended_trials | Whether a snapshot has the changes of all that had ended |
 | termination | Ending on SIGTERM where a resume is possible |
 | local, server, workers | Delegated trials |
 | driver_trials, supervisor | Trials in the driver |
 | threads, thread_context, syscalls | Those of `n_jobs` |
 | conflicts, shared_variables, code_positions, process_state | Whether they may overlap |
-| objective, storages, agent | Any trial |
+| objective, pruning, storages, agent | Any trial |
 | separate, history, replay, scratch_variables | Trials outside the driver |
 """

@@ -19,7 +19,7 @@ from typing import Any, NoReturn
 from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
-from winnow.optuna_runner import agent, seeds
+from winnow.optuna_runner import agent, random_names, seeds
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
@@ -171,8 +171,7 @@ class Driver:
         self.is_resumed = bool(self.run.record["calls"])
         if self.is_resumed and not self.options.quiet:
             notify(f"resuming the unfinished run of '{self.argv[0]}'; --new starts again")
-        self.changed_environment = self.run.changed_environment() if self.is_resumed else []
-        for name in self.changed_environment:
+        for name in self.run.changed_environment() if self.is_resumed else ():
             notify(f"the environment variable {name} has changed since the interrupted run, whose "
                    "trials are kept; if that affects their results, use --new")
         self.studies = ResumedStudies(self.run, self.is_catching_up)
@@ -220,6 +219,7 @@ class Driver:
         """Once the last of them has its results back, the script continues for real."""
         if self.next_call == len(self.run.record["calls"]):
             self.resumed_files.release()
+            self.study_attributes.release()
             self.run.record.pop("study_only", None)
             self.run.record.pop("failed", None)
             if self.run.record.pop("exit", None):
@@ -284,7 +284,7 @@ class Driver:
         self.resumed_files.exempt_journals(optuna)
         self.studies.hide_later_trials(optuna)
         self.study_attributes.patch(optuna)
-        self.studies.keep_timestamped_attrs(optuna)
+        self.studies.keep_generated_attrs(optuna)
         self.study_names.patch(optuna)
         for name in STORAGE_FUNCTIONS:
             replace_function(optuna, name, functools.partial(self._recording, name))
@@ -353,6 +353,7 @@ class Driver:
         """Runs the script and returns its exit status."""
         atexit.register(self._note_exit)
         seeds.seed_libraries(self.run.record["seed"])
+        random_names.observe(lambda: self.active is not None and self.active.is_in_objective())
         if catches_up := self.run.record["calls"] and self.is_exact:
             self.resumed_files.back_up(self.options.home)
         self.open_files.install()

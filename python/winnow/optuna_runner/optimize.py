@@ -36,7 +36,7 @@ from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explai
 from winnow.optuna_runner.pruning import EQUIVALENT_PRUNERS
 from winnow.optuna_runner.resume import CallRecord
 from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
-from winnow.optuna_runner.setup_attributes import recorded_attributes
+from winnow.optuna_runner.setup_attributes import reachable_keys, recorded_attributes
 from winnow.optuna_runner.state import (CALLED_BACK, EXIT_FILE, SweepDirectory, all_trials,
                                         read_pickle, user_modules, write_file)
 from winnow.optuna_runner.study_writer import StudyWriter, blank_trial, next_trial_id
@@ -102,7 +102,7 @@ class OptimizeCall:
         self._conflicts: Conflicts | None = None
         self._latest: _Sweep | None = None
         self._attrs = self._codec.pack_study(study)
-        self._attrs_changed = False
+        self._changed_keys: set[str] = set()  # Of the study's user attributes.
         self._warnings = TrialWarnings(driver, study, arguments["func"], self._call)
         self._place = Place.REPLAY
         self._keeps_generators = False
@@ -697,7 +697,7 @@ class OptimizeCall:
             self._handle_callback_error(self._call_back(files, entry["index"], trial), files, mark)
         if self._is_in_memory or self._place is not Place.DRIVER:
             self._share_attrs(files)
-        if result.get("reads_attrs") and self._attrs_changed and not self._is_sequential:
+        if result.get("reads_attrs") and not self._is_sequential and self._reads_changed_keys():
             self._warnings.warn("attrs", ["study.user_attrs"], reference)
         self._save(is_last=self._is_interrupted())
         files.unmark(mark)
@@ -718,8 +718,15 @@ class OptimizeCall:
 
     def _share_attrs(self, files: SweepDirectory) -> None:
         if (attrs := self._codec.pack_study(self._study)) != self._attrs:
-            self._attrs_changed = True
+            self._changed_keys.update(key for key, value in attrs["user_attrs"].items()
+                                      if value != self._attrs["user_attrs"].get(key))
             self._write_attrs(files, attrs)
+
+    def _reads_changed_keys(self) -> bool:
+        """For an objective that has read attributes, perhaps within a library."""
+        used = self._call.objective_uses
+        return bool(reachable_keys(used, self._changed_keys) if "user_attrs" in used.words
+                    else self._changed_keys)
 
     def _call_back(self, files: SweepDirectory, index: int, trial: Any) -> BaseException | None:
         with self._warnings.watching_callbacks(self._place is Place.DRIVER,

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 import contextlib
 import io
-import json
 import os
+from pathlib import PurePath
 from typing import TYPE_CHECKING, Any
 
 from optuna.storages import InMemoryStorage
@@ -16,7 +16,7 @@ from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
 from winnow._dependencies import module_at_first_sight
-from winnow._digest import TimelessDigester, text_hash
+from winnow._digest import TimelessDigester
 from winnow._fingerprint import code_hashes, import_hashes
 from winnow._native_datasets import dataset_digests
 from winnow._reads import named_files
@@ -38,6 +38,8 @@ if TYPE_CHECKING:
 _ABORTED = ".aborted"
 # Ends that of one from just before a trial gets its result, which counts if it has got that.
 _PREPARED = ".prepared"
+# In place of the digest of an attribute that does not identify a search.
+_CLOCK_READING = "clock"
 
 
 def _earlier_contents(call: dict[str, Any]) -> dict[str, bytes]:
@@ -69,6 +71,7 @@ class CallRecord:
         self._callbacks = list(arguments["callbacks"] or ())
         self._new_names: list[NewTime] = []
         self._is_prepared = False
+        self._is_in_memory = isinstance(study._storage, InMemoryStorage)
         self._inspect()
         self.progress: dict[str, Any] = {"count": 0}
         self.stored = self._match() or self._add()
@@ -98,28 +101,25 @@ class CallRecord:
                 and call["inputs"].get("objective") == self.signature["inputs"]["objective"]
                 for name in call.get("conflicts", [])]
 
-    def _attribute_digests(self) -> dict[str, str]:
-        values = self._study.user_attrs if "user_attrs" in self.words else {}
-        return {key: TimelessDigester(is_user_file).digest(values[key])
-                for key in reachable_keys(self._used, values)
-                if not is_clock_reading(self._driver.started, values[key])}
-
-    def _texts_digest(self) -> str:
-        return text_hash(json.dumps(self._driver.loaded.texts, sort_keys=True))
+    def _attributes(self) -> dict[str, Any]:
+        """Optuna copies all values, so only if the objective or a callback may read them."""
+        return dict(self._study.user_attrs) if "user_attrs" in self.words else {}
 
     def _identity(self) -> dict[str, Any]:
         """With what a sweep takes from the study, and keeps when it is resumed."""
         study, options = self._study, self._driver.options
         search = sweep_file.search_section(study, options)[0]
         used = variables.dependencies(self._arguments["func"])
-        digest = TimelessDigester(is_user_file).digest
+        digest, attributes = TimelessDigester(is_user_file).digest, self._attributes()
         return {**self.signature, "code": code_hashes(used, ranges=True),
                 "imports": import_hashes([name for name in self._unused.needed_imports
                                           if module_at_first_sight(name) is None], ranges=True),
                 "unused": sorted(self._unused.names), "read": self._unused.digests,
                 "caches": {name: digest(one) for name, one in cached_data(used).items()},
                 "datasets": dataset_digests(used, self._unused.names),
-                "attributes": self._attribute_digests(), "texts": self._texts_digest(),
+                "attributes": {
+                    key: _CLOCK_READING if is_clock_reading(self._driver.started, attributes[key])
+                    else digest(attributes[key]) for key in reachable_keys(used, attributes)},
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -154,7 +154,7 @@ class CallRecord:
     def _keep_earlier_names(self, call: dict[str, Any]) -> str | None:
         """Returns a notice."""
         earlier = call.get("stamps", {})
-        renewed = timestamps.renewed(earlier, self._stamps)
+        renewed = timestamps.renewed(self._driver.started, earlier, self._stamps)
         texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
         texts += [os.path.abspath(os.path.join(os.path.dirname(path), target)) + os.sep
                   for path, target in call.get("links", {}).items()]
@@ -195,34 +195,26 @@ class CallRecord:
             self._driver.loaded.reload_text(path)
             self._driver.warn_once("stamps", f"'{path}' keeps the time from the interrupted run")
 
-    def _is_edited(self, earlier: dict[str, Any]) -> bool:
-        """The script, a config that it has read, or an environment variable that it names."""
-        return bool(self._run.record.get("edited") or self._driver.changed_environment
-                    or earlier.get("texts") not in (None, self._texts_digest()))
+    def _keep_earlier_attributes(self, earlier: dict[str, Any]) -> None:
+        """The generated names that trials or callbacks read from a study in memory."""
+        values = self._attributes() if self._is_in_memory else {}
+        keys = [key for key in reachable_keys(self._used, values)
+                if isinstance(values[key], (str, PurePath, dict))]
+        recorded = recorded_attributes(self._run, earlier) if keys else {}
+        for key in filter(recorded.__contains__, keys):
+            old = Codec(self._arguments["func"]).unpack(recorded[key])
+            if (kept := timestamps.kept_attribute(old, values[key])) != values[key]:
+                self._study.set_user_attr(key, kept)
 
-    def _changed_attributes(self, earlier: dict[str, Any]) -> list[str]:
+    def _changed_attributes(self, earlier: dict[str, Any], now: dict[str, Any]) -> list[str]:
         """None of a study that the script loads, which has later values."""
         if self._has_trials_of(earlier) and not self._driver.studies.is_past(self._study):
             return []
-        return sorted(_edited(earlier, {"attributes": self._attribute_digests()}, "attributes"))
-
-    def _keep_earlier_attributes(self, earlier: dict[str, Any]) -> None:
-        """Without an edit, another value is a random one, such as a directory for the models."""
-        study = self._study
-        keys = [key for key in self._changed_attributes(earlier)
-                if isinstance(study._storage, InMemoryStorage)
-                or self._driver.study_attributes.was_set_by_script(study, key)]
-        if not keys or self._is_edited(earlier):
-            return
-        recorded = recorded_attributes(self._run, earlier)
-        for key in filter(recorded.__contains__, keys):
-            codec = Codec(self._arguments["func"])
-            value, name = codec.unpack(recorded[key]), _attribute_name(key)
-            if codec.lost:
-                raise CannotResume(f"'{name}' has changed, and cannot be pickled")
-            study.set_user_attr(key, value)
-            self._driver.warn_once(name, f"'{name}' keeps its value from the earlier run; if you "
-                                   "meant to change it, use --new")
+        old, new = earlier.get("attributes", now["attributes"]), now["attributes"]
+        keys = ({*old, *new} if self._is_in_memory
+                else self._driver.study_attributes.keys_set_by_script(self._study))
+        return sorted(key for key in keys if old.get(key) != new.get(key)
+                      and _CLOCK_READING not in (old.get(key), new.get(key)))
 
     def _changed_settings(self, earlier: dict[str, Any], settings: dict[str, Any]) -> list[str]:
         changed = [key for key, value in earlier["settings"].items() if settings[key] != value]
@@ -245,7 +237,7 @@ class CallRecord:
                   if not is_clock_reading(self._driver.started, self._used.values.get(name))
                   and (earlier["done"] or name not in state)]
         inputs += _edited(earlier, now, "datasets")
-        attributes = self._changed_attributes(earlier) if self._is_edited(earlier) else []
+        attributes = self._changed_attributes(earlier, now)
         inputs += map(_attribute_name, sorted(named_keys(self.objective_uses, attributes)))
         cached = _edited(earlier, now, "caches")
         if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
@@ -316,7 +308,10 @@ class CallRecord:
         if (index := self._closest_call()) is None:
             return None
         earlier: dict[str, Any] = calls[index]
-        notice = self._keep_earlier_names(earlier) if driver.is_exact else None
+        notice = None
+        if driver.is_exact:
+            notice = self._keep_earlier_names(earlier)
+            self._keep_earlier_attributes(earlier)
         path = self._snapshot_path(earlier)
         if not earlier["done"]:
             EndedTrials(self._run, earlier, self._study).settle_snapshot(path + _PREPARED, path)
@@ -337,7 +332,6 @@ class CallRecord:
             raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:
             self._restore(earlier, path, progress)
-            self._keep_earlier_attributes(earlier)
             self._keep_earlier_contents(earlier)
             links.restore(earlier.get("links", {}))
         else:

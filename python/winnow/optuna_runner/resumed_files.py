@@ -17,6 +17,7 @@ from typing import Any
 from winnow._data_files import changed_data, file_time, modified_time
 from winnow._reads import ReadObserver
 from winnow._run_times import STARTED, split_times
+from winnow.optuna_runner import random_names
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.generated_files import GeneratedFiles
 from winnow.optuna_runner.script import CannotResume, quoted
@@ -175,9 +176,10 @@ class ResumedFiles:
         return sorted(map(os.path.relpath, filter(os.path.isfile, installed_files().created)))
 
     def _remove_unused_directories(self, pid: int) -> None:
-        """Those that the repeated setup has named by the time, and that have stayed empty."""
+        """The empty ones that the repeated setup has named by the time or at random."""
         for path in sorted(installed_files().created, reverse=True):
-            if os.getpid() == pid and split_times(path, STARTED, int(time.time()))[1]:
+            if os.getpid() == pid and (split_times(path, STARTED, int(time.time()))[1]
+                                       or random_names.positions(path)):
                 with contextlib.suppress(OSError):
                     os.rmdir(path)
 

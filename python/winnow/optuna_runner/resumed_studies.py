@@ -5,13 +5,12 @@ from __future__ import annotations
 
 import functools
 import math
-import time
 import weakref
 from collections.abc import Callable
 from typing import Any
 
-from winnow._run_times import STARTED, split_times
 from winnow.optuna_runner.state import ADDED, ORIGIN, Run, all_trials
+from winnow.optuna_runner.timestamps import kept_attribute
 
 
 class ResumedStudies:
@@ -74,14 +73,15 @@ class ResumedStudies:
                 return int(trial.number)
         return math.inf
 
-    def keep_timestamped_attrs(self, optuna: Any) -> None:
+    def keep_generated_attrs(self, optuna: Any) -> None:
         """Such as the directory of the models, to which the setup has given a new name."""
         set_user_attr = optuna.Study.set_user_attr
 
         @functools.wraps(set_user_attr)
         def set_unless_renewed(study: Any, key: str, value: Any) -> None:
-            if self.is_past(study) and split_times(str(value), STARTED, int(time.time()))[1]:
-                value = study._storage.get_study_user_attrs(study._study_id).get(key, value)
+            if self.is_past(study):
+                stored = study._storage.get_study_user_attrs(study._study_id)
+                value = kept_attribute(stored.get(key, value), value)
             set_user_attr(study, key, value)
 
         if self._is_catching_up():

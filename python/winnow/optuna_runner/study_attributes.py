@@ -63,6 +63,8 @@ class StudyAttributes:
         self._path = os.path.join(driver.run.directory, "study-attributes")
         self._earlier = self._load() if os.path.exists(self._path) else []
         self._repeated: list[dict[str, Any]] = []  # The script's writes while it catches up.
+        # The last of them for each key that no trial has changed since, with their study.
+        self._held_back: dict[tuple[str, str], tuple[Any, str]] = {}
 
     def _load(self) -> list[dict[str, Any]]:
         """Drops the changes of calls that are no longer recorded, and all later ones."""
@@ -98,16 +100,27 @@ class StudyAttributes:
         return {key: json.loads(texts[key] or "") if key in texts else value
                 for key, value in attributes.items() if texts.get(key, "") is not None}
 
-    def _is_held_back(self, study: Any, key: str, value: Any) -> bool:
-        """For a write of the script that is catching up. The storage has a later value."""
-        self._repeated.append({"study": _identity(study), "key": key, "new": _text(value),
-                               "step": self._step})
-        return any(one["key"] == key and one["step"] % 2 and one["step"] > self._step
-                   for one in self._changes(study, self._earlier))
+    def _hold_back(self, study: Any, key: str, value: Any) -> None:
+        """A write of the script that is catching up, and may yet have to stop."""
+        identity, text = _identity(study), _text(value)
+        self._repeated.append({"study": identity, "key": key, "new": text, "step": self._step})
+        if not any(one["key"] == key and one["step"] % 2 and one["step"] > self._step
+                   for one in self._changes(study, self._earlier)):
+            self._held_back[identity, key] = study, text
 
-    def was_set_by_script(self, study: Any, key: str) -> bool:
-        """While it caught up. Otherwise the value in a storage may be from another program."""
-        return any(one["key"] == key for one in self._changes(study, self._repeated))
+    def _held_values(self, study: Any) -> dict[str, Any]:
+        return {key: json.loads(text) for (identity, key), (_, text) in self._held_back.items()
+                if identity == _identity(study)}
+
+    def release(self) -> None:
+        held, self._held_back = self._held_back, {}
+        for (_, key), (study, text) in held.items():
+            with contextlib.suppress(KeyError):  # The script has deleted the study.
+                _store(study, key, text)
+
+    def keys_set_by_script(self, study: Any) -> set[str]:
+        """While it caught up. Other values in a storage may be from other programs."""
+        return {one["key"] for one in self._changes(study, self._repeated)}
 
     def patch(self, optuna: Any) -> None:
         driver, original, stored = self._driver, optuna.Study.set_user_attr, optuna.Study.user_attrs
@@ -115,18 +128,18 @@ class StudyAttributes:
         @functools.wraps(original)
         def set_user_attr(study: Any, key: str, value: Any) -> None:
             if not isinstance(study._storage, optuna.storages.InMemoryStorage):
-                if not driver.is_catching_up():
-                    self.note(study, key, value, driver.active and driver.active.current_trial())
-                elif self._is_held_back(study, key, value):
+                if driver.is_catching_up():
+                    self._hold_back(study, key, value)
                     return
+                self.note(study, key, value, driver.active and driver.active.current_trial())
             original(study, key, value)
 
         def user_attrs(study: Any) -> Any:
-            found = stored.fget(study)
+            found = {**stored.fget(study), **self._held_values(study)}
             return self._as_at_this_step(study, found) if driver.studies.is_past(study) else found
 
         optuna.Study.set_user_attr = set_user_attr
-        if self._earlier:
+        if self._earlier or driver.is_catching_up():
             optuna.Study.user_attrs = stored.getter(user_attrs)
 
     def undo(self, study: Any, trials: set[str]) -> list[str]:

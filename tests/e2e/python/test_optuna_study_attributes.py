@@ -9,7 +9,7 @@ import sys
 from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_exact, tune, write  # noqa: E402
+from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
 
 
 def attributes_of_a_stored_study_come_back(lab):
@@ -171,26 +171,72 @@ def an_edited_config_reaches_the_attributes(lab):
         equal(tune(lab, status=1)[1], output)
 
 
-def a_random_attribute_comes_back(lab):
-    """If trials or callbacks read it. Like a variable, another one gets its new value."""
+def random_directories_come_back(lab):
+    """In attributes and variables, also after an edit, and although the setup draws new names."""
     for number, storage in enumerate((None, "sqlite:///s.db")):
-        write(lab, f"""
+        shutil.rmtree(lab.path("work"), ignore_errors=True)
+        script = f"""
+            import tempfile, uuid
             study = optuna.create_study(storage={storage!r}, study_name="s")
-            values = {{key: os.urandom(8).hex() for key in ("trials", "callbacks", "unread")}}
-            for key, value in values.items(): study.set_user_attr(key, value)
+            if "trials" not in study.user_attrs:
+                study.set_user_attr("trials", tempfile.mkdtemp(dir="."))
+            study.set_user_attr("config", {{"callbacks": f"c-{{uuid.uuid4().hex[:6]}}"}})
+            study.set_user_attr("both", both := tempfile.mkdtemp(dir="."))
+            variable = f"v-{{uuid.uuid4()}}"
+            def save(directory, trial):
+                os.makedirs(directory, exist_ok=True), note(f"{{directory}}/{{trial.number}}", "")
             def objective(trial):
                 if trial.number == 0: interrupt({number})
-                trial.set_user_attr("saw", study.user_attrs["trials"])
+                for directory in study.user_attrs["trials"], study.user_attrs["both"], variable:
+                    save(directory, trial)
                 return 0
-            def callback(study, trial): note("seen{number}", study.user_attrs["callbacks"])
+            def callback(study, trial): save(study.user_attrs["config"]["callbacks"], trial)
             study.optimize(objective, n_trials=2, callbacks=[callback])
-            print(len({{trial.user_attrs["saw"] for trial in study.trials}}),
-                  len(set(open("seen{number}"))), study.user_attrs["unread"] == values["unread"])
-        """)
+            typo
+            found = study.user_attrs["trials"], study.user_attrs["config"]["callbacks"]
+            print([len(os.listdir(one)) for one in (*found, both, variable)], len(study.trials))
+        """
+        write(lab, script)
         tune(lab, status=130)
-        _, output, messages = tune(lab)
-        equal(output, "1 1 True\n")
-        equal(messages.count("keeps its value from the earlier run"), 2, messages)
+        tune(lab, status=1)
+        write(lab, script.replace("typo", ""))
+        equal(tune(lab)[1], "[2, 2, 2, 2] 2\n")
+        equal(len(next(os.walk(lab.path("work")))[1]), 4)
+
+
+def a_changed_attribute_stops_before_the_storage_changes(lab):
+    """Whatever the value's source, and also if the key is new, or beside a random name."""
+    for number, storage in enumerate((None, "sqlite:///s.db")):
+        write(lab, f"""
+            import uuid
+            study = optuna.create_study(storage={storage!r}, study_name="s")
+            for key, value in json.load(open("../.config")).items():
+                study.set_user_attr(key, f"{{value}} {{uuid.uuid4()}}")
+            def objective(trial):
+                if trial.number == 0: interrupt({number})
+                return len(study.user_attrs["scale"]) + len(study.user_attrs.get("more", ""))
+            study.optimize(objective, n_trials=2)
+            print(len({{trial.value for trial in study.trials}}), study.user_attrs["note"][:3])
+        """)
+        lab.write(".config", '{"scale": 1, "note": "old"}')
+        tune(lab, status=130)
+        for config, key in ('{"scale": 2}', "scale"), ('{"scale": 1, "more": 1}', "more"):
+            lab.write(".config", config)
+            check_stop(lab, f"the value of 'study.user_attrs[{key}]' changed")
+        lab.write(".config", '{"scale": 1, "note": "new"}')
+        equal(tune(lab)[1], "1 new\n")
+
+
+def workers_are_warned_only_of_keys_that_they_read(lab):
+    for key, warnings in ("scale", 0), ("count", 1):
+        write(lab, f"""
+            study = optuna.create_study()
+            study.set_user_attr("scale", 1), study.set_user_attr("count", 0)
+            study.optimize(lambda trial: trial.study.user_attrs["{key}"], n_trials=3,
+                           callbacks=[lambda *_: study.set_user_attr("count", len(study.trials))])
+        """)
+        messages = tune(lab, "--slots", "2")[2]
+        equal(messages.count("which changes while trials run"), warnings, messages)
 
 
 if importlib.util.find_spec("optuna") is None:
@@ -200,4 +246,5 @@ else:
          workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
          an_edited_attribute_starts_again, an_unnamed_attribute_gives_a_warning,
          an_edited_attribute_is_not_restored, an_edited_config_reaches_the_attributes,
-         a_random_attribute_comes_back)
+         random_directories_come_back, a_changed_attribute_stops_before_the_storage_changes,
+         workers_are_warned_only_of_keys_that_they_read)
