@@ -113,6 +113,9 @@ bool engine_stand_alone(struct engine *engine,
             && sweep_promotes(sweep))) {
         return false;
     }
+    if (len == 0 && sweep->revisions.len > 1 && sweep->spec->sampler->count != NULL) {
+        return false; /* an edited grid's total has the trials of removed values */
+    }
     engine_replay_time(engine, others->last);
     for (size_t i = 0; i < len; i++) {
         sweep->trials.ptr[i]->number = numbers[i];

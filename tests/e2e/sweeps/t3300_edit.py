@@ -147,6 +147,7 @@ def grid_grows(lab):
     equal(sorted((t["params"]["x"], t["params"]["y"]) for t in lab.json("trials", "g")),
           [(1, 1), (1, 2), (2, 0), (2, 1), (2, 2), (3, 0), (3, 1), (3, 2)])
     equal(lab.state(), "finished")
+    assert "8 of 8 trials" in lab.winnow("explain", "g").out
     lab.winnow("replay", "g", "--check")
 
 
