@@ -14,8 +14,8 @@ set_tests_properties(
   programs_init programs_init_lines programs_init_try programs_options programs_series
   programs_values python_optuna_calls python_optuna_repeats python_optuna_subprocesses
   python_optuna_local python_optuna_resume python_optuna_scripts python_optuna_threads
-  python_optuna_resumed_files python_optuna_study_attributes python_preload
-  python_preload_kills python_results python_study python_wheel
+  python_optuna_random_names python_optuna_resumed_files python_optuna_study_attributes
+  python_preload python_preload_kills python_results python_study python_wheel
   results_browse results_logged_runs results_nested_runs results_one_result results_plot
   results_plot_svg
   search_findings search_follow_up search_guess search_import_optuna search_open_space

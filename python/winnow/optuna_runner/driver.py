@@ -19,11 +19,12 @@ from typing import Any, NoReturn
 from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
-from winnow.optuna_runner import agent, random_names, seeds
+from winnow.optuna_runner import agent, seeds
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
 from winnow.optuna_runner.read_hooks import observe_reads
+from winnow.optuna_runner.random_names import RandomNames
 from winnow.optuna_runner.resumed_files import ResumedFiles
 from winnow.optuna_runner.resumed_studies import ResumedStudies
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refused, after_import,
@@ -176,8 +177,11 @@ class Driver:
                    "trials are kept; if that affects their results, use --new")
         self.studies = ResumedStudies(self.run, self.is_catching_up)
         self.study_attributes = StudyAttributes(self)
-        self.study_names = StudyNames(
-            self.run, lambda: self.next_call if self.active is None else None, self.is_exact)
+        self.study_names = StudyNames(self.run, self._position, self.is_exact)
+        self.random_names = RandomNames(self.run, self._position, self.is_exact)
+
+    def _position(self) -> int | None:
+        return self.next_call if self.active is None else None
 
     def snapshot(self, study: Any, codec: Codec) -> dict[str, Any]:
         trials = [codec.pack_trial(trial) for trial in all_trials(study)]
@@ -284,7 +288,7 @@ class Driver:
         self.resumed_files.exempt_journals(optuna)
         self.studies.hide_later_trials(optuna)
         self.study_attributes.patch(optuna)
-        self.studies.keep_generated_attrs(optuna)
+        self.studies.keep_timestamped_attrs(optuna)
         self.study_names.patch(optuna)
         for name in STORAGE_FUNCTIONS:
             replace_function(optuna, name, functools.partial(self._recording, name))
@@ -353,7 +357,7 @@ class Driver:
         """Runs the script and returns its exit status."""
         atexit.register(self._note_exit)
         seeds.seed_libraries(self.run.record["seed"])
-        random_names.observe(lambda: self.active is not None and self.active.is_in_objective())
+        self.random_names.install()
         if catches_up := self.run.record["calls"] and self.is_exact:
             self.resumed_files.back_up(self.options.home)
         self.open_files.install()

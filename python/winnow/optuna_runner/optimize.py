@@ -250,7 +250,9 @@ class OptimizeCall:
             self._undo_study_attrs(sweep)
         if not self._record["done"]:
             self._driver.study_attributes.settle()
-        with self._driver.open_files.shared_with_trials():
+        with self._driver.open_files.shared_with_trials(), contextlib.ExitStack() as stack:
+            if not self._record["done"]:
+                stack.callback(self._call.note_directories)
             continues = sweep is None or self._run_sweep(sweep)
             while (continues and not self._record["done"] and not self._is_over()
                    and self._remaining() != 0):

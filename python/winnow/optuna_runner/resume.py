@@ -154,7 +154,7 @@ class CallRecord:
     def _keep_earlier_names(self, call: dict[str, Any]) -> str | None:
         """Returns a notice."""
         earlier = call.get("stamps", {})
-        renewed = timestamps.renewed(self._driver.started, earlier, self._stamps)
+        renewed = timestamps.renewed(earlier, self._stamps)
         texts = [*_input_texts(call), *map(os.fsdecode, _earlier_contents(call).values())]
         texts += [os.path.abspath(os.path.join(os.path.dirname(path), target)) + os.sep
                   for path, target in call.get("links", {}).items()]
@@ -196,7 +196,7 @@ class CallRecord:
             self._driver.warn_once("stamps", f"'{path}' keeps the time from the interrupted run")
 
     def _keep_earlier_attributes(self, earlier: dict[str, Any]) -> None:
-        """The generated names that trials or callbacks read from a study in memory."""
+        """Those with the start time that trials or callbacks read from a study in memory."""
         values = self._attributes() if self._is_in_memory else {}
         keys = [key for key in reachable_keys(self._used, values)
                 if isinstance(values[key], (str, PurePath, dict))]
@@ -256,6 +256,7 @@ class CallRecord:
         found = {"the code of": [name for name in code if name not in unused],
                  "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),
+                 "the content of the deleted directory": earlier.get("lost", []),
                  "the setting": self._changed_settings(earlier, now["settings"])}
         unnamed = sorted(map(_attribute_name, reachable_keys(self.objective_uses, attributes)))
         if unnamed and not any(found.values()):
@@ -338,7 +339,7 @@ class CallRecord:
             if names := quoted(list(progress["variables"])):
                 driver.warn_once(f"reset {names}", "with --study-only, the earlier trials' changes "
                                  f"to {names} are not restored")
-            earlier.update(self._identity(), data={})
+            earlier.update(self._identity(), data={}, filled=[], lost=[])
             progress = {**read_snapshot(""), "deferred": progress.get("deferred", [])}
         trials = len(all_trials(self._study))
         if trials > earlier["trials_before"] and not self._has_trials_of(earlier):
@@ -362,6 +363,12 @@ class CallRecord:
                 os.path.realpath(path) for path in (*named_files(self._used.strings()), *written)
                 if (modified_time(path) or 0) >= self.stored["start"]]
             self._run.save()
+            self.note_directories()
+
+    def note_directories(self) -> None:
+        """Also when trials stop running, since the script may then delete temporary ones."""
+        self._driver.random_names.note_directories(
+            self.stored, list(self._driver.open_files.directories), self._used.strings())
 
     def _write(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
         self._driver.open_files.flush()

@@ -17,7 +17,6 @@ from typing import Any
 from winnow._data_files import changed_data, file_time, modified_time
 from winnow._reads import ReadObserver
 from winnow._run_times import STARTED, split_times
-from winnow.optuna_runner import random_names
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.generated_files import GeneratedFiles
 from winnow.optuna_runner.script import CannotResume, quoted
@@ -55,6 +54,7 @@ class ResumedFiles:
         for name in [name for call in calls for name in call["sweeps"]][-1:]:
             job = read_pickle(os.path.join(self._run.directory, name, "job"))
             files.directories = job.get("directories", set())
+            self._script.directories |= files.directories  # For the next resume.
         files.links = calls[0].get("links", {})
         files.exempt = (os.path.realpath(os.path.join(home, "optuna")),)
         files.protect(self._private, is_driver_host=True)
@@ -176,10 +176,9 @@ class ResumedFiles:
         return sorted(map(os.path.relpath, filter(os.path.isfile, installed_files().created)))
 
     def _remove_unused_directories(self, pid: int) -> None:
-        """The empty ones that the repeated setup has named by the time or at random."""
+        """Those that the repeated setup has named by the time, and that have stayed empty."""
         for path in sorted(installed_files().created, reverse=True):
-            if os.getpid() == pid and (split_times(path, STARTED, int(time.time()))[1]
-                                       or random_names.positions(path)):
+            if os.getpid() == pid and split_times(path, STARTED, int(time.time()))[1]:
                 with contextlib.suppress(OSError):
                     os.rmdir(path)
 

@@ -73,7 +73,7 @@ class ResumedStudies:
                 return int(trial.number)
         return math.inf
 
-    def keep_generated_attrs(self, optuna: Any) -> None:
+    def keep_timestamped_attrs(self, optuna: Any) -> None:
         """Such as the directory of the models, to which the setup has given a new name."""
         set_user_attr = optuna.Study.set_user_attr
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Gives a resumed script the names that it had made from the time of its start, or at random.
-With new ones, it would not find the files of the trials that are kept."""
+"""Gives a resumed script the names that it had made from the time of its start. With new ones,
+it would not find the files of the trials that are kept."""
 from __future__ import annotations
 
 import functools
@@ -17,7 +17,6 @@ from winnow._dependencies import Location
 from winnow._digest import Digester
 from winnow._inspection import guarded
 from winnow._run_times import STARTED, split_times
-from winnow.optuna_runner import random_names
 from winnow.optuna_runner.script import is_user_file
 
 DIGITS_MIN = 6
@@ -82,45 +81,33 @@ def _with_settings(locations: Mapping[str, Location]) -> Iterator[tuple[str, Loc
     yield from itertools.islice(inner(members), NESTED_MAX)
 
 
-def _has_time(text: str, times: set[str]) -> bool:
-    digits = re.sub(r"\D", "", text)
-    return len(digits) >= DIGITS_MIN and any(one in digits for one in times)
-
-
 def find(started: int, locations: Mapping[str, Location]) -> dict[str, Location]:
-    """The variables, and the settings in them, whose text has the current time or a random name."""
+    """The variables, and the settings in them, whose text has the current time."""
     times = _recent_times(started)
 
-    def is_generated(value: Any) -> bool:
+    def has_time(value: Any) -> bool:
         if type(value) is int:
             return started <= value <= time.time()
         text = str(value) if issubclass(type(value), (str, PurePath)) else ""
-        return 0 < len(text) < TEXT_MAX and (
-            _has_time(text, times) or bool(random_names.positions(text)))
+        digits = re.sub(r"\D", "", text) if len(text) < TEXT_MAX else ""
+        return len(digits) >= DIGITS_MIN and any(one in digits for one in times)
 
-    return {name: one for name, one in _with_settings(locations) if is_generated(one.get())}
-
-
-def _is_renewed(old: str, new: str, has_time: bool) -> bool:
-    """Whether they differ, but only in random names or, with a time, in digits."""
-    rest = random_names.with_earlier_names(old, new) if len(new) < TEXT_MAX else new
-    return old != new and (
-        rest == old or (has_time and re.sub(r"\d", "", rest) == re.sub(r"\d", "", old)))
+    return {name: one for name, one in _with_settings(locations) if has_time(one.get())}
 
 
-def renewed(started: int, earlier: Mapping[str, str],
-            now: Mapping[str, Location]) -> dict[str, str]:
-    """The new texts of the variables that get their earlier ones back."""
-    times = _recent_times(started)
+def _differ_in_digits(old: str, new: str) -> bool:
+    return old != new and re.sub(r"\d", "", old) == re.sub(r"\d", "", new)
+
+
+def renewed(earlier: Mapping[str, str], now: Mapping[str, Location]) -> dict[str, str]:
+    """The new texts that differ from the earlier ones, but only in digits."""
     texts = {name: str(now[name].get()) for name in earlier.keys() & now.keys()}
-    return {name: text for name, text in texts.items()
-            if _is_renewed(earlier[name], text, _has_time(text, times))}
+    return {name: text for name, text in texts.items() if _differ_in_digits(earlier[name], text)}
 
 
 def kept_attribute(earlier: Any, value: Any) -> Any:
     """The value for a study's attribute that a resumed script sets again."""
     if type(value) is dict and type(earlier) is dict:
         return {key: kept_attribute(earlier.get(key, one), one) for key, one in value.items()}
-    text = str(value)
-    has_time = bool(split_times(text, STARTED, int(time.time()))[1])
-    return earlier if _is_renewed(str(earlier), text, has_time) else value
+    has_time = split_times(text := str(value), STARTED, int(time.time()))[1]
+    return earlier if has_time and _differ_in_digits(str(earlier), text) else value

@@ -171,39 +171,6 @@ def an_edited_config_reaches_the_attributes(lab):
         equal(tune(lab, status=1)[1], output)
 
 
-def random_directories_come_back(lab):
-    """In attributes and variables, also after an edit, and although the setup draws new names."""
-    for number, storage in enumerate((None, "sqlite:///s.db")):
-        shutil.rmtree(lab.path("work"), ignore_errors=True)
-        script = f"""
-            import tempfile, uuid
-            study = optuna.create_study(storage={storage!r}, study_name="s")
-            if "trials" not in study.user_attrs:
-                study.set_user_attr("trials", tempfile.mkdtemp(dir="."))
-            study.set_user_attr("config", {{"callbacks": f"c-{{uuid.uuid4().hex[:6]}}"}})
-            study.set_user_attr("both", both := tempfile.mkdtemp(dir="."))
-            variable = f"v-{{uuid.uuid4()}}"
-            def save(directory, trial):
-                os.makedirs(directory, exist_ok=True), note(f"{{directory}}/{{trial.number}}", "")
-            def objective(trial):
-                if trial.number == 0: interrupt({number})
-                for directory in study.user_attrs["trials"], study.user_attrs["both"], variable:
-                    save(directory, trial)
-                return 0
-            def callback(study, trial): save(study.user_attrs["config"]["callbacks"], trial)
-            study.optimize(objective, n_trials=2, callbacks=[callback])
-            typo
-            found = study.user_attrs["trials"], study.user_attrs["config"]["callbacks"]
-            print([len(os.listdir(one)) for one in (*found, both, variable)], len(study.trials))
-        """
-        write(lab, script)
-        tune(lab, status=130)
-        tune(lab, status=1)
-        write(lab, script.replace("typo", ""))
-        equal(tune(lab)[1], "[2, 2, 2, 2] 2\n")
-        equal(len(next(os.walk(lab.path("work")))[1]), 4)
-
-
 def a_changed_attribute_stops_before_the_storage_changes(lab):
     """Whatever the value's source, and also if the key is new, or beside a random name."""
     for number, storage in enumerate((None, "sqlite:///s.db")):
@@ -246,5 +213,5 @@ else:
          workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
          an_edited_attribute_starts_again, an_unnamed_attribute_gives_a_warning,
          an_edited_attribute_is_not_restored, an_edited_config_reaches_the_attributes,
-         random_directories_come_back, a_changed_attribute_stops_before_the_storage_changes,
+         a_changed_attribute_stops_before_the_storage_changes,
          workers_are_warned_only_of_keys_that_they_read)
