@@ -252,7 +252,9 @@ class OptimizeCall:
             self._driver.study_attributes.settle()
         with self._driver.open_files.shared_with_trials(), contextlib.ExitStack() as stack:
             if not self._record["done"]:
-                stack.callback(self._call.note_directories)
+                names = self._driver.random_names
+                names.note_start(self._record, list(self._driver.open_files.directories))
+                stack.callback(names.note_writes, self._record)
             continues = sweep is None or self._run_sweep(sweep)
             while (continues and not self._record["done"] and not self._is_over()
                    and self._remaining() != 0):

@@ -16,7 +16,7 @@ from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
 from winnow._dependencies import module_at_first_sight
-from winnow._digest import TimelessDigester
+from winnow._digest import Digester, TimelessDigester
 from winnow._fingerprint import code_hashes, import_hashes
 from winnow._native_datasets import dataset_digests
 from winnow._reads import named_files
@@ -119,7 +119,8 @@ class CallRecord:
                 "datasets": dataset_digests(used, self._unused.names),
                 "attributes": {
                     key: _CLOCK_READING if is_clock_reading(self._driver.started, attributes[key])
-                    else digest(attributes[key]) for key in reachable_keys(used, attributes)},
+                    else Digester(is_user_file).digest(attributes[key])
+                    for key in reachable_keys(used, attributes)},
                 "settings": {
                     "direction": [direction.name for direction in study.directions],
                     "sampler": {key: value for key, value in search.items() if key != "seed"},
@@ -256,7 +257,7 @@ class CallRecord:
         found = {"the code of": [name for name in code if name not in unused],
                  "the value of": [name for name in inputs if name not in unused],
                  "the file": changed_data(earlier.get("data", {}), self._new_names),
-                 "the content of the deleted directory": earlier.get("lost", []),
+                 "the content of the deleted": earlier.get("lost", []),
                  "the setting": self._changed_settings(earlier, now["settings"])}
         unnamed = sorted(map(_attribute_name, reachable_keys(self.objective_uses, attributes)))
         if unnamed and not any(found.values()):
@@ -363,12 +364,7 @@ class CallRecord:
                 os.path.realpath(path) for path in (*named_files(self._used.strings()), *written)
                 if (modified_time(path) or 0) >= self.stored["start"]]
             self._run.save()
-            self.note_directories()
-
-    def note_directories(self) -> None:
-        """Also when trials stop running, since the script may then delete temporary ones."""
-        self._driver.random_names.note_directories(
-            self.stored, list(self._driver.open_files.directories), self._used.strings())
+            self._driver.random_names.note_writes(self.stored)
 
     def _write(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
         self._driver.open_files.flush()

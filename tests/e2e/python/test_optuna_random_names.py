@@ -88,7 +88,7 @@ def a_temporary_directory_keeps_its_files_or_stops(lab):
     equal(tune(lab)[1], "3\n")
     write(lab, TEMPORARY.format(signal=2, is_scratch=False))
     tune(lab, status=130)
-    check_stop(lab, "the deleted directory")
+    check_stop(lab, "the content of the deleted")
     equal(tune(lab, "--study-only")[1], "1\n")
 
 
@@ -98,14 +98,32 @@ def a_deleted_scratch_directory_is_made_again(lab):
     equal(tune(lab)[1], "0\n")
 
 
-def data_in_a_temporary_file_is_compared(lab):
+def a_temporary_file_keeps_the_best_model(lab):
     write(lab, """
         import tempfile
-        file = tempfile.NamedTemporaryFile("w", dir="..")
-        file.write(open("../data").read()), file.flush()
+        path = tempfile.mkstemp(dir="..")[1]
+        def objective(trial):
+            if trial.number == 0: note(path, "best"), interrupt("first")
+            if trial.number == 1: interrupt("second")
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3)
+        print(open(path).read().strip())
+    """)
+    tune(lab, status=130)
+    tune(lab, status=130)
+    equal(tune(lab)[1], "best\n")
+
+
+def temporary_data_is_made_again_and_compared(lab):
+    """The setup finds no stale files, also after a refused resume."""
+    write(lab, """
+        import tempfile
+        file = tempfile.NamedTemporaryFile("w", dir="..", delete=False)
+        file.write(open("../data").read()), file.close()
+        os.symlink(file.name, link := tempfile.mkdtemp(dir="..") + "/link")
         def objective(trial):
             if trial.number == 0: interrupt("stop")
-            return float(open(file.name).read())
+            return float(open(link).read())
         study = optuna.create_study()
         study.optimize(objective, n_trials=2)
         print([trial.value for trial in study.trials])
@@ -123,4 +141,4 @@ if importlib.util.find_spec("optuna") is None:
 else:
     main(random_directories_come_back, ids_come_back_only_within_a_run,
          a_temporary_directory_keeps_its_files_or_stops, a_deleted_scratch_directory_is_made_again,
-         data_in_a_temporary_file_is_compared)
+         a_temporary_file_keeps_the_best_model, temporary_data_is_made_again_and_compared)
