@@ -7,6 +7,7 @@ import collections
 import contextlib
 import copy
 import functools
+import gc
 import importlib.util
 import os
 import shutil
@@ -356,6 +357,7 @@ class Driver:
     def execute(self) -> Any:
         """Runs the script and returns its exit status."""
         atexit.register(self._note_exit)
+        atexit.register(gc.unfreeze)  # See after_import. The script's objects must be finalized.
         seeds.seed_libraries(self.run.record["seed"])
         self.random_names.install()
         if catches_up := self.run.record["calls"] and self.is_exact:

@@ -136,9 +136,20 @@ def temporary_data_is_made_again_and_compared(lab):
     equal(tune(lab)[1], "[1.0, 1.0]\n")
 
 
+def a_temporary_file_is_deleted_at_the_end(lab):
+    write(lab, """
+        import tempfile
+        file = tempfile.NamedTemporaryFile(dir=".")
+        optuna.create_study().optimize(lambda trial: len(file.name), n_trials=1)
+    """)
+    tune(lab)
+    equal(os.listdir(lab.path("work")), ["tune.py"])
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(random_directories_come_back, ids_come_back_only_within_a_run,
          a_temporary_directory_keeps_its_files_or_stops, a_deleted_scratch_directory_is_made_again,
-         a_temporary_file_keeps_the_best_model, temporary_data_is_made_again_and_compared)
+         a_temporary_file_keeps_the_best_model, temporary_data_is_made_again_and_compared,
+         a_temporary_file_is_deleted_at_the_end)
