@@ -15,7 +15,7 @@ at `optimize`. Optuna is imported only when the script imports it.
 | driver, optimize, sweep_file, study_writer | The driver |
 | resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
 | study_names, study_attributes | The same for a study in a storage |
-| random_names, setup_attributes | What a resumed script draws or sets again |
+| random_names, temporary_files, setup_attributes | What a resumed script makes again |
 | ended_trials | Whether a snapshot has the changes of all that had ended |
 | termination | Ending on SIGTERM where a resume is possible |
 | local, server, workers | Delegated trials |

@@ -238,6 +238,8 @@ class Driver:
                               "call it once from the main thread, and winnow runs the trials "
                               "in parallel")
         self.after_interrupt.close()
+        self.open_files.flush()
+        self.random_names.files.put_back()
         self.resumed_files.check_reads()
         self.resumed_files.generated.end_setup()
         call = self.active = OptimizeCall(self, study, arguments)
@@ -380,6 +382,7 @@ class Driver:
             return 130
         finally:
             if os.getpid() == self._pid:
+                self.random_names.files.put_back()
                 self.resumed_files.check_backups()
                 self.resumed_files.note_writes()
         return self._end_run(status) if os.getpid() == self._pid else status

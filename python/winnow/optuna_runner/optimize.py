@@ -253,8 +253,8 @@ class OptimizeCall:
         with self._driver.open_files.shared_with_trials(), contextlib.ExitStack() as stack:
             if not self._record["done"]:
                 names = self._driver.random_names
-                names.note_start(self._record, list(self._driver.open_files.directories))
-                stack.callback(names.note_writes, self._record)
+                paths = names.paths(list(self._driver.open_files.directories))
+                stack.enter_context(names.files.during_call(self._record, paths))
             continues = sweep is None or self._run_sweep(sweep)
             while (continues and not self._record["done"] and not self._is_over()
                    and self._remaining() != 0):

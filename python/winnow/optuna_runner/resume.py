@@ -364,7 +364,7 @@ class CallRecord:
                 os.path.realpath(path) for path in (*named_files(self._used.strings()), *written)
                 if (modified_time(path) or 0) >= self.stored["start"]]
             self._run.save()
-            self._driver.random_names.note_writes(self.stored)
+            self._driver.random_names.files.note_writes(self.stored)
 
     def _write(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
         self._driver.open_files.flush()

@@ -101,17 +101,20 @@ def a_deleted_scratch_directory_is_made_again(lab):
 def a_temporary_file_keeps_the_best_model(lab):
     write(lab, """
         import tempfile
-        path = tempfile.mkstemp(dir="..")[1]
+        with tempfile.NamedTemporaryFile("w", dir="..", delete=False) as file: file.write("none")
+        paths = file.name, tempfile.mktemp(dir=".."), tempfile.NamedTemporaryFile(dir="..").name
+        if os.path.exists("../second"): os.environ["WINNOW_TRIAL"] = ""; interrupt("setup", 9)
         def objective(trial):
-            if trial.number == 0: note(path, "best"), interrupt("first")
-            if trial.number == 1: interrupt("second")
+            if trial.number == 0: [open(path, "w").write("best") for path in paths]
+            interrupt(["first", "second", "second"][trial.number])
             return 0
         optuna.create_study().optimize(objective, n_trials=3)
-        print(open(path).read().strip())
+        print(*[open(path).read() for path in paths])
     """)
     tune(lab, status=130)
     tune(lab, status=130)
-    equal(tune(lab)[1], "best\n")
+    tune(lab, status=-9)
+    equal(tune(lab)[1], "best best best\n")
 
 
 def temporary_data_is_made_again_and_compared(lab):
@@ -120,27 +123,31 @@ def temporary_data_is_made_again_and_compared(lab):
         import tempfile
         file = tempfile.NamedTemporaryFile("w", dir="..", delete=False)
         file.write(open("../data").read()), file.close()
-        os.symlink(file.name, link := tempfile.mkdtemp(dir="..") + "/link")
+        os.symlink(file.name, link := (directory := tempfile.mkdtemp(dir="..")) + "/link")
         def objective(trial):
+            note(f"{directory}/{trial.number}", "")
             if trial.number == 0: interrupt("stop")
             return float(open(link).read())
         study = optuna.create_study()
         study.optimize(objective, n_trials=2)
-        print([trial.value for trial in study.trials])
+        print([trial.value for trial in study.trials], sorted(os.listdir(directory)))
     """)
     lab.write("data", "1")
     tune(lab, status=130)
     lab.write("data", "2")
     check_stop(lab, "the file")
     lab.write("data", "1")
-    equal(tune(lab)[1], "[1.0, 1.0]\n")
+    equal(tune(lab)[1], "[1.0, 1.0] ['0', '1', 'link']\n")
 
 
 def a_temporary_file_is_deleted_at_the_end(lab):
     write(lab, """
-        import tempfile
+        import gc, tempfile
         file = tempfile.NamedTemporaryFile(dir=".")
-        optuna.create_study().optimize(lambda trial: len(file.name), n_trials=1)
+        def objective(trial):
+            gc.freeze()  # As winnow does if PyTorch or numpy.random is first imported here.
+            return len(file.name)
+        optuna.create_study().optimize(objective, n_trials=1)
     """)
     tune(lab)
     equal(os.listdir(lab.path("work")), ["tune.py"])
