@@ -187,6 +187,14 @@ static enum err_code publish(const struct upload *upload, struct err *err)
     return blob_keep_file(shared, path, &upload->hash, err);
 }
 
+static void remove_part(const struct upload *upload)
+{
+    AUTO_FREE char *dir = artifact_files_dir(upload->config->home);
+    AUTO_FREE char *path = blob_path(dir, &upload->hash);
+    AUTO_FREE char *part = mem_printf("%s.part", path);
+    unlink(part);
+}
+
 static enum err_code run_open(struct upload *upload, struct err *err)
 {
     struct outcome *outcome = &upload->outcome;
@@ -200,8 +208,12 @@ static enum err_code run_open(struct upload *upload, struct err *err)
     if (code == ERR_OK && room->count) {
         room->used_bytes = artifact_files_tidy(home, NULL, &room->recount.skip);
     }
-    if (code != ERR_OK || outcome->unwanted) {
+    if (code != ERR_OK) {
         return code;
+    }
+    if (outcome->unwanted) { /* it may have been discarded during an interruption */
+        remove_part(upload);
+        return ERR_OK;
     }
     if (trusted && artifact_files_have(home, &upload->hash)) {
         outcome->whole = true;
@@ -265,10 +277,7 @@ static enum err_code run_review(struct upload *upload, struct err *err)
 {
     enum err_code code = upload->sender == NULL ? ask_wanted(upload, err) : ERR_OK;
     if (code == ERR_OK && upload->outcome.unwanted) {
-        AUTO_FREE char *dir = artifact_files_dir(upload->config->home);
-        AUTO_FREE char *path = blob_path(dir, &upload->hash);
-        AUTO_FREE char *part = mem_printf("%s.part", path);
-        unlink(part);
+        remove_part(upload);
     }
     return code;
 }

@@ -34,6 +34,11 @@ def sha(data):
     return hashlib.sha256(data).hexdigest()
 
 
+def file_names(lab):
+    """Also of uploads in progress. It opens no file, since the coordinator may remove one."""
+    return {name for _, _, names in os.walk(os.path.join(lab.home, "artifacts")) for name in names}
+
+
 def stored(lab):
     """Hashes in the home, each file checked against its name."""
     found = []
@@ -298,15 +303,20 @@ artifacts: [{path: '*/c*', keep: last 1}, {path: '*/m', keep: best 2}]
     lab.winnow("submit", "s.yaml")
     wait_for("two trials", lambda: lab.counts().get("finished", 0) >= 2)
     coordinator.kill()
+    # A kill between dropping a complete file and deleting it leaves it to `winnow gc`.
+    complete = {name for name in file_names(lab) if not name.endswith(".part")}
+    orphans = complete - {file["hash"] for file in lab.json("artifacts", "last")}
     coordinator, _ = lab.coordinator(endpoint)
     wait_for("the end", lambda: lab.state() == "finished")
     trials = lab.json("trials", "last")
     best = sorted(trials, key=lambda t: (t["value"], t["number"]))[:2]
     expected = {f"{t['number']}/c3" for t in trials} | {f"{t['number']}/m" for t in best}
-    equal(set(here(lab, "last")), expected)
-    wait_for("the others' end", lambda: len(stored(lab)) == len(expected))
+    files = here(lab, "last")
+    equal(set(files), expected)
+    wait_for("the others' end", lambda: file_names(lab) - orphans == set(files.values()))
     equal(agent.end(), 0)
     equal(coordinator.end(), 0)
+    equal(set(stored(lab)) - orphans, set(files.values()))
 
 
 main(logged_models_are_fetched,

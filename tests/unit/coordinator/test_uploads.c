@@ -196,6 +196,30 @@ static void test_goes_on_after_a_restart(void **state)
     scene_fini(&scene);
 }
 
+static void test_removes_a_part_that_was_discarded_during_a_restart(void **state)
+{
+    UNUSED(state);
+    struct scene scene;
+    scene_init(&scene, 0);
+    struct blob_hash hash = named(&scene, "a", "hello world");
+    AUTO_FREE char *dir = artifact_files_dir(scene.home);
+    AUTO_FREE char *path = blob_path(dir, &hash);
+    AUTO_FREE char *part = mem_printf("%s.part", path);
+    offer(&scene, ALICE, &hash, "hello world");
+    settle(&scene);
+    piece(&scene, ALICE, &hash, 0, "hello ");
+    settle(&scene);
+    uploads_stop(&scene);
+    assert_true(fsx_exists(part));
+    named(&scene, "a", "other");
+    uploads_start(&scene, 0);
+    offer(&scene, ALICE, &hash, "hello world");
+    settle(&scene);
+    assert_told(&scene, 0, ALICE, 0, ERR_NOTFOUND);
+    assert_false(fsx_exists(part));
+    scene_fini(&scene);
+}
+
 static void test_one_sends_the_others_wait(void **state)
 {
     UNUSED(state);
@@ -431,6 +455,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_a_file_in_pieces),
         TEST(test_goes_on_after_a_restart),
+        TEST(test_removes_a_part_that_was_discarded_during_a_restart),
         TEST(test_one_sends_the_others_wait),
         TEST(test_refuses_what_no_run_has),
         TEST(test_other_bytes_are_sent_again),
