@@ -9,10 +9,12 @@ import socket
 
 from lab import equal, grid, main, wait_for
 
+# Without the example, a worker would count as ready after two seconds, also while it is held.
 MLMODEL = """flavors:
   command: {run: exec sh model.sh, rows: json}
 signature:
   inputs: '[{"name": "x", "type": "double"}]'
+saved_input_example_info: {serving_input_path: example.json}
 """
 # It predicts one number, and cannot start while the file `hold` exists.
 SCRIPT = """echo loaded {name} >&2
@@ -26,6 +28,7 @@ TAKES_OVER = "taking over"
 
 def model(lab, name, value=1, held=False):
     lab.write(f"{name}/MLmodel", MLMODEL)
+    lab.write(f"{name}/example.json", '{"inputs": {"x": [1]}}')
     lab.write(f"{name}/model.sh", SCRIPT.format(name=name, value=value, lab=lab.folder))
     lab.write("rows.csv", "x,y\n1,1\n2,1\n")
     if held:
