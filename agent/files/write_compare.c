@@ -50,13 +50,17 @@ void file_versions_add(struct file_versions *set, const char *path, const char *
         return;
     }
     struct str whole = str_from(name);
-    uint64_t hash = hash_content(fd, status.st_size, set->is_scan ? 1 : BLOCKS_MAX)
-                    ^ str_hash64(whole);
+    off_t size = status.st_size;
+    uint64_t hash =
+        hash_content(fd, size, set->is_scan ? 1 : BLOCKS_MAX) ^ str_hash64(whole);
+    /* Another trial may have written meanwhile. Its bytes with the earlier time would
+     * look like a harmless repetition. */
+    IGNORE_ERR(fstat(fd, &status), "then the earlier time stays");
     for (size_t len = 1; len <= whole.len; len++) {
         if (len == whole.len || (name[len] == '/' && name[0] != '/')) {
             struct file_version *version = version_of(set, str_from_n(name, len));
             version->hash += hash;
-            version->size += (uint64_t)status.st_size;
+            version->size += (uint64_t)size;
             version->modified = status.st_mtim;
         }
     }
