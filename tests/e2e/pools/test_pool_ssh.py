@@ -10,7 +10,7 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import equal, main, wait_for
+from lab import equal, main, repo, wait_for
 from ssh_hosts import MARK, SECOND_PORT, SshHosts, enter
 
 SWEEP = """sweep: 1
@@ -163,9 +163,16 @@ def test_repeated_command_fetches_the_model(lab):
 def test_gc(lab):
     """What a host holds stays as long as its sweep."""
     with hosts(lab, "a") as site:
-        abandon_upload(lab, site)
+        host, = site.hosts
+        command = start_upload(lab, host)
+        # gc knows a job's sweeps from the pool's last poll.
+        sweep = lab.json("show", "hosts")["id"]
+        wait_for("a poll of the job", lambda: sweep in subprocess.check_output(
+            [repo("packaging/pools/ssh"), "describe"], cwd=lab.folder, text=True))
+        interrupt_twice(command)
+        host.limit(None)
         lab.winnow("gc")
-        assert os.listdir(site.hosts[0].var_tmp), "the only copy of the model is gone"
+        assert os.listdir(host.var_tmp), "the only copy of the model is gone"
         lab.winnow("rm", "hosts")
         assert "removed a:/var/tmp/winnow-" in lab.winnow("gc").err
 
