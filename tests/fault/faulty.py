@@ -3,7 +3,9 @@
 
 import contextlib
 import os
+import signal
 
+from lab import process_alive, wait_for
 from small_disk import SmallDisk
 
 
@@ -12,6 +14,33 @@ def faulty_env(lab, **more):
     return {"LD_PRELOAD": os.environ["WINNOW_FAULT_PRELOAD"],
             "ASAN_OPTIONS": f"{old}:verify_asan_link_order=0",
             "WINNOW_FAULT_UNDER": lab.home, **more}
+
+
+class Hold:
+    """Stops a process of winnow before its n-th such call on a path that starts with `under`."""
+
+    def __init__(self, lab, call, under, n=1):
+        self.released = lab.path(f"release-{call}-{n}")
+        self.env = faulty_env(lab, WINNOW_FAULT=f"{call}:{n}:hold", WINNOW_FAULT_UNDER=under,
+                              WINNOW_FAULT_UNTIL=self.released)
+
+    def pid(self):
+        """Of the process that is held; None: none has made the call yet."""
+        with contextlib.suppress(FileNotFoundError):
+            return int(os.readlink(self.released + ".held"))
+
+    def wait(self):
+        return wait_for("the held call", self.pid)
+
+    def release(self):
+        open(self.released, "w").close()
+
+    def kill(self):
+        """The call is never made, and later processes are not held."""
+        pid = self.wait()
+        os.kill(pid, signal.SIGKILL)
+        wait_for("the held process to end", lambda: not process_alive(pid))
+        self.release()
 
 
 # What a message about a full disk contains.

@@ -3,10 +3,11 @@
  *
  * WINNOW_FAULT=CALL:N:HOW[:always]
  *     The N-th CALL (from 1 on) fails; `always`: and all after it.
- *     CALL: write sync open rename mkdir truncate unlink.
- *     HOW: EIO, ENOSPC, EDQUOT, EACCES, or short (a write of half the bytes).
+ *     CALL: write sync open rename mkdir truncate unlink pread.
+ *     HOW: EIO, ENOSPC, EDQUOT, EACCES, short (a write of half the bytes), or hold.
  * WINNOW_FAULT_UNDER=FOLDER   Only calls on files below it count.
- * WINNOW_FAULT_UNTIL=FILE     Nothing fails once it exists.
+ * WINNOW_FAULT_UNTIL=FILE     Nothing fails once it exists. A held call waits for it,
+ *                             and first makes FILE.held a link to its process id.
  * WINNOW_FAULT_COUNTS=FILE    Calls of each kind, written at the end.
  * WINNOW_FAULT_QUOTA=FILE     While it exists, a full disk acts as a quota: writes fail
  *                             with EDQUOT, and statvfs shows free space.
@@ -31,6 +32,7 @@
 #include <sys/statvfs.h>
 #include <sys/types.h>
 #include <sys/uio.h>
+#include <time.h>
 #include <unistd.h>
 
 enum call {
@@ -41,17 +43,19 @@ enum call {
     CALL_MKDIR,
     CALL_TRUNCATE,
     CALL_UNLINK,
+    CALL_PREAD,
     CALL_NR
 };
 
-static const char *const names[CALL_NR] = { "write", "sync",     "open",  "rename",
-                                            "mkdir", "truncate", "unlink" };
+static const char *const names[CALL_NR] = { "write", "sync",     "open",   "rename",
+                                            "mkdir", "truncate", "unlink", "pread" };
 
 static _Atomic long counts[CALL_NR];
 static enum call failing = CALL_NR;
 static long failing_at;
 static int failing_errno; /* 0: short */
 static bool failing_always;
+static bool holds;
 static char under[PATH_MAX];
 static const char *until;
 static const char *quota;
@@ -76,6 +80,7 @@ static void parse(const char *text)
                     : strcmp(how, "EACCES") == 0 ? EACCES
                                                  : 0;
     failing_always = strcmp(always, "always") == 0;
+    holds = strcmp(how, "hold") == 0;
 }
 
 __attribute__((constructor)) static void begin(void)
@@ -124,12 +129,33 @@ static bool fd_is_under(int fd)
     return readlink(name, path, sizeof path - 1) > 0 && is_under(path);
 }
 
+/* A link appears with its content, and needs none of the calls that are counted. */
+static void hold(void)
+{
+    char mark[PATH_MAX];
+    char pid[32];
+    struct stat status;
+    snprintf(mark, sizeof mark, "%s.held", until);
+    snprintf(pid, sizeof pid, "%ld", (long)getpid());
+    if (symlink(pid, mark) != 0 && errno != EEXIST) {
+        abort();
+    }
+    /* The mark goes with the directory of a test that has failed. */
+    while (access(until, F_OK) != 0 && lstat(mark, &status) == 0) {
+        nanosleep(&(struct timespec){ .tv_nsec = 5000000 }, NULL);
+    }
+}
+
 /* Counts the call; true: it is to fail. */
 static bool hit(enum call call)
 {
     long n = atomic_fetch_add(&counts[call], 1) + 1;
     bool now = n == failing_at || (failing_always && n > failing_at);
-    return call == failing && now && (until == NULL || access(until, F_OK) != 0);
+    bool fails = call == failing && now && (until == NULL || access(until, F_OK) != 0);
+    if (fails && holds) {
+        hold();
+    }
+    return fails && !holds;
 }
 
 static bool path_fails(enum call call, const char *path)
@@ -179,6 +205,7 @@ static ssize_t part(size_t len)
 typedef ssize_t (*write_fn)(int, const void *, size_t);
 typedef ssize_t (*pwrite_fn)(int, const void *, size_t, off_t);
 typedef ssize_t (*pwritev_fn)(int, const struct iovec *, int, off_t);
+typedef ssize_t (*pread_fn)(int, void *, size_t, off_t);
 typedef int (*fd_fn)(int);
 typedef int (*open_fn)(const char *, int, ...);
 typedef int (*openat_fn)(int, const char *, int, ...);
@@ -240,6 +267,25 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int n, off_t offset)
 {
     REAL(pwritev64, pwritev_fn);
     return pwritev_by(pwritev64_real, fd, parts, n, offset);
+}
+
+/* SQLite reads so often that other faults should not pay for finding the path. */
+static ssize_t pread_by(pread_fn real, int fd, void *bytes, size_t len, off_t offset)
+{
+    bool fails = failing == CALL_PREAD && fd_fails(CALL_PREAD, fd);
+    return fails ? -1 : real(fd, bytes, len, offset);
+}
+
+ssize_t pread(int fd, void *bytes, size_t len, off_t offset)
+{
+    REAL(pread, pread_fn);
+    return pread_by(pread_real, fd, bytes, len, offset);
+}
+
+ssize_t pread64(int fd, void *bytes, size_t len, off_t offset)
+{
+    REAL(pread64, pread_fn);
+    return pread_by(pread64_real, fd, bytes, len, offset);
 }
 
 int fsync(int fd)
