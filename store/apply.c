@@ -318,6 +318,7 @@ static void roll_back(struct store *store)
 enum err_code store_commit(struct store *store, struct err *err)
 {
     int commits = store->wal.commits;
+    artifacts_store_released(store);
     stmt_do(stmt_use(&store->db, SQL_COMMIT));
     enum err_code code = db_end(&store->db, err);
     int frames = store->wal.commits != commits ? store->wal.pages : -1;
@@ -326,8 +327,10 @@ enum err_code store_commit(struct store *store, struct err *err)
     }
     if (code != ERR_OK) {
         roll_back(store);
+        return code;
     }
-    return code;
+    store->has_stored_released = store->released.len > 0;
+    return ERR_OK;
 }
 
 /* Nothing is written after the first failure, and then nothing is committed. */

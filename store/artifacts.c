@@ -8,7 +8,8 @@
  * Bytes go after the commit that took their last name away, and before the next batch.
  * Whoever offers the same bytes again is answered after the commit that names them
  * anew, so after that removal: nobody is told that bytes are there which are about to
- * go. The same holds for those that are in a bucket (offloaded.h). */
+ * go. The same holds for those that are in a bucket (offloaded.h). The commit lists
+ * them, so that the next writer removes them if this one is killed first. */
 #include "store/store_internal.h"
 
 #include <string.h>
@@ -310,6 +311,36 @@ static void remove_bytes(const struct store *store, const struct artifact_hash *
         unlink(part);
     }
     offloaded_release(store->home, hex);
+}
+
+void artifacts_store_released(struct store *store)
+{
+    if (store->released.len > 0) {
+        struct stmt *put = stmt_use(&store->db, SQL_RELEASED_PUT);
+        bind_blob(put, store->released.ptr,
+                  store->released.len * sizeof *store->released.ptr);
+        stmt_do(put);
+    } else if (store->has_stored_released) {
+        stmt_do(stmt_use(&store->db, SQL_RELEASED_CLEAR));
+    }
+}
+
+void artifacts_recover(struct store *store)
+{
+    struct stmt *row = stmt_use(&store->db, SQL_RELEASED);
+    store->has_stored_released = stmt_next(row);
+    struct str rest = str_from(store->has_stored_released ? col_text(row, 0) : "");
+    char hex[2 * ARTIFACT_HASH_BYTES + 1] = "";
+    struct artifact_hash hash;
+    for (size_t at = 0; at + sizeof hex - 1 <= rest.len; at += sizeof hex - 1) {
+        memcpy(hex, rest.ptr + at, sizeof hex - 1);
+        if (artifact_hash_parse(hex, &hash)) {
+            vec_push(&store->released, hash);
+        }
+    }
+    stmt_end(row);
+    IGNORE_ERR(db_end(&store->db, NULL), "then the files are left to `winnow gc`");
+    artifacts_committed(store);
 }
 
 void artifacts_committed(struct store *store)

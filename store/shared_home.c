@@ -14,7 +14,7 @@
 #include "base/sys/network_fs.h"
 #include "store/copy.h"
 #include "store/home_place.h"
-#include "store/stmt.h"
+#include "store/store_internal.h"
 
 /* The smallest page, and so the smallest database. */
 #define SQLITE_BYTES_MIN 512
@@ -55,6 +55,17 @@ static enum err_code copy_database(const char *path, const char *copy, struct er
                : code;
 }
 
+/* With the schema, so that the home can be read as soon as it exists. */
+static enum err_code create_database(const char *path, struct err *err)
+{
+    struct db db = { .raw = NULL };
+    enum err_code code = db_open(&db, path, false, err);
+    code = code == ERR_OK ? db_exec(&db, "PRAGMA synchronous = OFF", err) : code;
+    code = code == ERR_OK ? migrate_up(&db, err) : code;
+    db_close(&db);
+    return code;
+}
+
 static enum err_code write_first_snapshot(const char *journal,
                                           const char *db_path,
                                           const struct work_dir *work,
@@ -66,7 +77,8 @@ static enum err_code write_first_snapshot(const char *journal,
     if (fd < 0) {
         return err_set_errno(err, errno, "cannot create '%s'", copy);
     }
-    enum err_code code = db_path != NULL ? copy_database(db_path, copy, err) : ERR_OK;
+    enum err_code code = db_path != NULL ? copy_database(db_path, copy, err)
+                                         : create_database(copy, err);
     code = code == ERR_OK ? page_file_snapshot(fd, snapshot, err) : code;
     return code == ERR_OK ? fsx_sync_parent(snapshot, err) : code;
 }
@@ -115,6 +127,9 @@ enum err_code home_make_shared(const char *home, const char *db_path, struct err
     if (code != ERR_OK) {
         IGNORE_ERR(fsx_remove_tree(part, NULL), "nothing reads it");
         return code;
+    }
+    if (db_path == NULL) {
+        store_warn_of_artifacts(home);
     }
     return write_placeholder(home, err);
 }

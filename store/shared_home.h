@@ -17,7 +17,7 @@
 bool home_is_shared(const char *home);
 
 /* Makes `home` a shared home. Its database is a copy of the SQLite file db_path, which
- * must have no writer; NULL: an empty one. ERR_EXISTS: it is already shared. */
+ * must have no writer; NULL: a new store. ERR_EXISTS: it is already shared. */
 enum err_code
 home_make_shared(const char *home, const char *db_path, struct err *err) MUST_USE;
 

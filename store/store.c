@@ -120,8 +120,7 @@ void store_report_changes(warn_fn *warn)
     change_notice = warn;
 }
 
-/* For a new database. */
-static void warn_of_artifacts(const char *home)
+void store_warn_of_artifacts(const char *home)
 {
     AUTO_FREE char *path = fsx_path_join(home, "artifacts");
     AUTO_DIR struct dir dir = dir_open(path);
@@ -151,7 +150,7 @@ static enum err_code prepare_db(struct store *store, struct err *err)
                       store->home, (long long)version, (long long)migrate_version());
     }
     if (db_ok(db) && version == 0) {
-        warn_of_artifacts(store->home);
+        store_warn_of_artifacts(store->home);
     }
     home_adopt(store->home, db, change_notice);
     if (db_ok(db)) {
@@ -264,6 +263,7 @@ open_once(const char *home, bool dry_run, struct store **store_out, struct err *
     }
     if (!dry_run) {
         hide_from_git(home);
+        artifacts_recover(store);
         store_check_space(store);
     }
     *store_out = store;

@@ -198,8 +198,12 @@ void kept_files_apply(struct store *store, const struct keep_ranking *ranking);
 /* See rec_artifacts_dropped.successor. */
 bool kept_files_await_successor(struct store *store, const struct record *record);
 bool artifact_rule_covers(const char *pattern, const char *path);
+/* Before a commit: stores `released`, or clears the list of the previous commit. */
+void artifacts_store_released(struct store *store);
 /* Removes bytes that lost their last name in the batch. */
 void artifacts_committed(struct store *store);
+/* The same for the last batch of a writer that may have been killed after it. */
+void artifacts_recover(struct store *store);
 
 /* ---- names.c ---- */
 
@@ -486,12 +490,16 @@ struct store {
     struct policy *policy; /* see store_policy */
     bool policy_stale;
     VEC(struct artifact_hash) released; /* by the running batch, perhaps for good */
+    bool has_stored_released;           /* the last commit left such a list */
 };
 
 /* 16 bytes from 32 digits, and back. */
 void uuid_from_hex(const char *hex, uint8_t bytes[16]);
 /* A column with an id as digits; false: it has none, and they stay as they are. */
 bool col_uuid(struct stmt *row, int column, char hex[33]);
+
+/* For a home that gets a new database: its files may belong to one that was lost. */
+void store_warn_of_artifacts(const char *home);
 
 /* Commits the open transaction, or rolls it back after any failure. */
 enum err_code store_commit(struct store *store, struct err *err) MUST_USE;

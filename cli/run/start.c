@@ -207,13 +207,8 @@ enum err_code start_share_home(const char *home, struct err *err)
         output_say("converted '%s' to a shared home, so that jobs can use it", home);
         return ERR_OK;
     }
-    /* It cannot be read until it has been opened for writing. */
-    struct store *store = NULL;
     enum err_code code = fsx_mkdirs(home, 0700, err);
-    code = code == ERR_OK ? home_make_shared(home, NULL, err) : code;
-    code = code == ERR_OK ? store_open(home, &store, err) : code;
-    store_close(store);
-    return code;
+    return code == ERR_OK ? home_make_shared(home, NULL, err) : code;
 }
 
 static enum err_code

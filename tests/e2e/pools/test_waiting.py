@@ -69,10 +69,8 @@ def queued_coordinator(lab):
     sweep(lab)
     run = lab.start("run", "s.yaml", *POOL, "--detach")
     wait_for("the job", lambda: site.load("jobs"))
-    site.change(1, why="Priority")
-    wait_for("the job's record",
-             lambda: "job 1 is queued" in lab.winnow("show", "s", status=None).out)
     run.kill()
+    site.change(1, why="Priority")
     expect_waiting(lab, "job 1 is queued (Priority)")
     assert not any("resume" in text for text in views(lab))
     ui = lab.start("ui", "--http", "127.0.0.1:0")

@@ -303,9 +303,6 @@ artifacts: [{path: '*/c*', keep: last 1}, {path: '*/m', keep: best 2}]
     lab.winnow("submit", "s.yaml")
     wait_for("two trials", lambda: lab.counts().get("finished", 0) >= 2)
     coordinator.kill()
-    # A kill between dropping a complete file and deleting it leaves it to `winnow gc`.
-    complete = {name for name in file_names(lab) if not name.endswith(".part")}
-    orphans = complete - {file["hash"] for file in lab.json("artifacts", "last")}
     coordinator, _ = lab.coordinator(endpoint)
     wait_for("the end", lambda: lab.state() == "finished")
     trials = lab.json("trials", "last")
@@ -313,10 +310,10 @@ artifacts: [{path: '*/c*', keep: last 1}, {path: '*/m', keep: best 2}]
     expected = {f"{t['number']}/c3" for t in trials} | {f"{t['number']}/m" for t in best}
     files = here(lab, "last")
     equal(set(files), expected)
-    wait_for("the others' end", lambda: file_names(lab) - orphans == set(files.values()))
+    wait_for("the others' end", lambda: file_names(lab) == set(files.values()))
     equal(agent.end(), 0)
     equal(coordinator.end(), 0)
-    equal(set(stored(lab)) - orphans, set(files.values()))
+    equal(set(stored(lab)), set(files.values()))
 
 
 main(logged_models_are_fetched,
