@@ -9,7 +9,7 @@
 /* The directory of the built-in programs (owned); NULL: they are not installed. */
 char *pool_programs(void);
 
-/* The work directory of an ended job. Owns its strings. */
+/* A job's work directory, as its last poll found it. Owns its strings. */
 struct kept_directory {
     char *job, *place;
     char *sweeps;        /* the ids of those that it served, separated by spaces */

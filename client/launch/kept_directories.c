@@ -9,7 +9,7 @@
 #include "coordinator/pool/pool.h"
 #include "coordinator/pool_program.h"
 
-#define REMOVE_MS 120000
+#define CALL_MS 120000
 
 static bool awaits_files(struct look *look, const char *id)
 {
@@ -38,18 +38,26 @@ static bool is_needed(struct look *look, const struct kept_directory *kept)
     return false;
 }
 
-static bool
-remove_directory(const struct pool_spec *pool, const char *job, warn_fn *warn)
+static bool call_program(const struct pool_spec *pool,
+                         const char *verb,
+                         const char *job,
+                         warn_fn *warn)
 {
     AUTO_FREE char *program = pool_program_path(pool, NULL);
     AUTO_STRBUF struct strbuf output = STRBUF_INIT(CAUSE_BYTES_MAX);
-    const char *const argv[] = { program, "remove", job, NULL };
-    const struct command command = { argv, .timeout_ms = REMOVE_MS };
+    const char *const argv[] = { program, verb, job, NULL };
+    const struct command command = { argv, .timeout_ms = CALL_MS };
     struct err err = { 0 };
     if (command_run(&command, &output, &err) != ERR_OK) {
         warn("the directory of job %s stays: %s", job, err.msg);
     }
     return err.code == ERR_OK;
+}
+
+static bool
+is_unneeded(struct look *look, const char *home_id, const struct kept_directory *kept)
+{
+    return pool_job_number(kept->job, home_id) != 0 && !is_needed(look, kept);
 }
 
 /* A copy of the program `ssh` keeps the same notes, so that one serves for all. */
@@ -63,10 +71,19 @@ void kept_directories_collect(const struct where *where, bool dry_run, warn_fn *
         || look_home_id(look, &home_id, NULL) != ERR_OK) {
         return;
     }
+    /* A job that outlived its command may have served sweeps since its last poll. */
     for (size_t i = 0; i < program.kept.len; i++) {
         const struct kept_directory *kept = &program.kept.ptr[i];
-        if (pool_job_number(kept->job, home_id) != 0 && !is_needed(look, kept)
-            && (dry_run || remove_directory(&pool, kept->job, warn))) {
+        if (kept->is_running && is_unneeded(look, home_id, kept)) {
+            call_program(&pool, "look", kept->job, warn);
+        }
+    }
+    AUTO_POOL_DESCRIPTION struct pool_description polled = pool_describe(&pool, NULL);
+    for (size_t i = 0; i < polled.kept.len; i++) {
+        const struct kept_directory *kept = &polled.kept.ptr[i];
+        bool awaits_first_sweep = kept->is_running && kept->sweeps[0] == '\0';
+        if (!awaits_first_sweep && is_unneeded(look, home_id, kept)
+            && (dry_run || call_program(&pool, "remove", kept->job, warn))) {
             warn("%s %s", dry_run ? "would remove" : "removed", kept->place);
         }
     }

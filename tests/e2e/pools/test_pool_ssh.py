@@ -49,7 +49,8 @@ def project(lab, script, trials=1, more="run: {checkpoint: auto}"):
 
 
 def start(lab, names, *args):
-    return lab.start("run", lab.path("project/sweep.yaml"), "--http", "none", "--pool", "ssh",
+    pool = () if "--pool" in args else ("--pool", "ssh")
+    return lab.start("run", lab.path("project/sweep.yaml"), "--http", "none", *pool,
                      "--hosts", names, *args)
 
 
@@ -84,9 +85,9 @@ def interrupt_twice(command):
     command.wait()
 
 
-def abandon_upload(lab, site):
+def abandon_upload(lab, site, *args):
     host, = site.hosts
-    command = start_upload(lab, host)
+    command = start_upload(lab, host, *args)
     interrupt_twice(command)
     host.limit(None)
     return command
@@ -161,18 +162,13 @@ def test_repeated_command_fetches_the_model(lab):
 
 
 def test_gc(lab):
-    """What a host holds stays as long as its sweep."""
+    """What a host holds stays as long as its sweep, although the command never polled its job."""
+    program = f'#!/bin/sh\n[ "$1" != look ] && exec {repo("packaging/pools/ssh")} "$@"\n'
+    os.chmod(lab.write("unpolled", program), 0o755)
     with hosts(lab, "a") as site:
-        host, = site.hosts
-        command = start_upload(lab, host)
-        # gc knows a job's sweeps from the pool's last poll.
-        sweep = lab.json("show", "hosts")["id"]
-        wait_for("a poll of the job", lambda: sweep in subprocess.check_output(
-            [repo("packaging/pools/ssh"), "describe"], cwd=lab.folder, text=True))
-        interrupt_twice(command)
-        host.limit(None)
+        abandon_upload(lab, site, "--pool", "./unpolled")
         lab.winnow("gc")
-        assert os.listdir(host.var_tmp), "the only copy of the model is gone"
+        assert os.listdir(site.hosts[0].var_tmp), "the only copy of the model is gone"
         lab.winnow("rm", "hosts")
         assert "removed a:/var/tmp/winnow-" in lab.winnow("gc").err
 
