@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/json_reader.h"
+#include "base/minmax.h"
 #include "base/printable.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -25,9 +26,15 @@
 #include "serving/worker/internal.h"
 
 /* Longest waits for the process to become idle, and to exit at the end of its input. */
-#define LOADING_MS   2000
 #define SETTLING_MS  3000
 #define FINISHING_MS 3000
+/* An event loop has loaded its model once all its threads have been quiet this long. */
+#define LOADED_QUIET_MS 100
+/* A program that polls its input looks as if it loaded for ever. The first limit counts
+ * only sleep, and is below the default timeout of a request. */
+#define LOADING_ASLEEP_MS   30000
+#define LOADING_MS          600000
+#define LOADING_POLL_MS_MAX 20
 /* It is usually idle microseconds after its last line, sooner than a timer can fire. */
 #define QUICK_POLLS   16
 #define QUICK_POLL_NS 10000
@@ -49,7 +56,9 @@ struct command {
     struct program program;
     struct child *child;
     enum state state;
-    struct mono since; /* the start of a wait */
+    struct mono since;  /* the start of a wait */
+    struct mono polled; /* while loading: the last poll */
+    int64_t quiet_ms, asleep_ms;
     struct idle_probe probe;
     bool is_opaque; /* it never appears idle, so nothing waits for that */
     struct line_shapes shapes;
@@ -229,20 +238,51 @@ static void deliver(struct command *command)
                          command->responses.list.len);
 }
 
+static bool has_loaded(struct command *command, int64_t waited_ms)
+{
+    int64_t step_ms = mono_diff_ms(clock_mono(), command->polled);
+    command->polled = clock_mono();
+    bool waits = is_idle(command);
+    if (waits && command->probe.reads_input) {
+        return true;
+    }
+    bool rests = !idle_probe_is_working(&command->probe);
+    /* One late poll must not decide. */
+    command->quiet_ms =
+        rests && waits ? command->quiet_ms + min_i64(step_ms, LOADING_POLL_MS_MAX) : 0;
+    command->asleep_ms += rests ? step_ms : 0;
+    if (command->asleep_ms < LOADING_ASLEEP_MS && waited_ms < LOADING_MS) {
+        return command->quiet_ms >= LOADED_QUIET_MS;
+    }
+    log_line(STR_LIT("winnow: the model does not appear to wait for input, and counts "
+                     "as loaded; give it an input example to have that checked"));
+    return true;
+}
+
+static bool has_settled(struct command *command, int64_t waited_ms)
+{
+    if (waited_ms == 0 ? becomes_idle(command) : is_idle(command)) {
+        return true;
+    }
+    if (waited_ms >= SETTLING_MS) {
+        /* Expect less of it, or every batch would take this long. */
+        command->is_opaque = !command->probe.reads_input;
+        idle_probe_reset(&command->probe);
+    }
+    return waited_ms >= SETTLING_MS;
+}
+
 static void on_poll(uv_timer_t *timer)
 {
     struct command *command = command_of(timer->data);
     const struct program_config *config = &command->program.config;
     bool is_loading = command->state == STATE_LOADING;
     int64_t waited_ms = mono_diff_ms(clock_mono(), command->since);
-    if (!(waited_ms == 0 ? becomes_idle(command) : is_idle(command))) {
-        if (waited_ms < (is_loading ? LOADING_MS : SETTLING_MS)) {
-            start_timer(command, on_poll, 1 + waited_ms / POLL_SHARE);
-            return;
-        }
-        /* Expect less of it, or every batch would take this long. */
-        command->is_opaque = !is_loading && !command->probe.reads_input;
-        idle_probe_reset(&command->probe);
+    if (!(is_loading ? has_loaded : has_settled)(command, waited_ms)) {
+        int64_t pause_ms = 1 + waited_ms / POLL_SHARE;
+        start_timer(command, on_poll,
+                    is_loading ? min_i64(pause_ms, LOADING_POLL_MS_MAX) : pause_ms);
+        return;
     }
     subprocess_poll(child_process(command->child));
     check_partial_line(command);
@@ -260,7 +300,7 @@ static void on_poll(uv_timer_t *timer)
 static void await_idle(struct command *command, enum state state)
 {
     command->state = state;
-    command->since = clock_mono();
+    command->since = command->polled = clock_mono();
     start_timer(command, on_poll, 0);
 }
 

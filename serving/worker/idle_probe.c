@@ -12,9 +12,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 
-#define DEPTH_MAX 16
+#define DEPTH_MAX      16
+#define PROC_BYTES_MAX 65536
 
 enum activity {
     ACTIVITY_BUSY, /* running, sleeping or writing */
@@ -83,6 +85,14 @@ static void close_readers(struct idle_probe *probe)
     }
 }
 
+/* Empty if the thread has gone. */
+static void read_thread_file(int pid, long thread, const char *name, struct strbuf *out)
+{
+    AUTO_FREE char *path = mem_printf("/proc/%d/task/%ld/%s", pid, thread, name);
+    strbuf_reset(out);
+    IGNORE_ERR(fsx_read_file(path, out, NULL), "then nothing is known");
+}
+
 /* Returns ACTIVITY_BUSY, ACTIVITY_READING if the whole tree waits for input, or
  * ACTIVITY_OTHER. NOLINTNEXTLINE(misc-no-recursion): to DEPTH_MAX */
 static enum activity visit(struct idle_probe *probe, int pid, int depth)
@@ -98,9 +108,8 @@ static enum activity visit(struct idle_probe *probe, int pid, int depth)
     if (own == ACTIVITY_BUSY || own == ACTIVITY_UNKNOWN || depth == DEPTH_MAX) {
         return own == ACTIVITY_BUSY ? own : ACTIVITY_OTHER;
     }
-    AUTO_FREE char *list = mem_printf("/proc/%d/task/%d/children", pid, pid);
-    AUTO_STRBUF struct strbuf children = STRBUF_INIT(65536);
-    IGNORE_ERR(fsx_read_file(list, &children, NULL), "then none are known");
+    AUTO_STRBUF struct strbuf children = STRBUF_INIT(PROC_BYTES_MAX);
+    read_thread_file(pid, pid, "children", &children);
     bool is_reading = own == ACTIVITY_REAPING && children.len > 0;
     const char *at = strbuf_cstr(&children);
     char *end = NULL;
@@ -144,6 +153,36 @@ bool idle_probe_is_idle(struct idle_probe *probe)
     probe->reads_input = probe->reads_input || activity == ACTIVITY_READING;
     return probe->reads_input ? activity == ACTIVITY_READING
                               : activity != ACTIVITY_BUSY;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): to DEPTH_MAX */
+static bool is_working(int pid, int depth)
+{
+    AUTO_FREE char *path = mem_printf("/proc/%d/task", pid);
+    AUTO_DIR struct dir threads = dir_open(path);
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(PROC_BYTES_MAX);
+    while (depth < DEPTH_MAX && dir_next(&threads)) {
+        long thread = strtol(threads.name, NULL, 10);
+        read_thread_file(pid, thread, "stat", &text);
+        const char *state = strrchr(strbuf_cstr(&text), ')'); /* follows the name */
+        if (state != NULL && (state[2] == 'R' || state[2] == 'D')) {
+            return true;
+        }
+        read_thread_file(pid, thread, "children", &text);
+        const char *at = strbuf_cstr(&text);
+        char *end = NULL;
+        for (long child; (child = strtol(at, &end, 10)) > 0; at = end) {
+            if (is_working((int)child, depth + 1)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+bool idle_probe_is_working(const struct idle_probe *probe)
+{
+    return is_working(probe->pid, 0);
 }
 
 void idle_probe_reset(struct idle_probe *probe)

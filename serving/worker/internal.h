@@ -89,6 +89,8 @@ struct idle_probe {
 
 /* Also true if /proc does not tell. */
 bool idle_probe_is_idle(struct idle_probe *probe);
+/* Whether any thread of the program or its descendants runs or waits for a disk. */
+bool idle_probe_is_working(const struct idle_probe *probe);
 /* Forgets what it has seen, and frees its resources. */
 void idle_probe_reset(struct idle_probe *probe);
 

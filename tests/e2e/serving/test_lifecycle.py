@@ -6,15 +6,14 @@ import json
 import os
 import signal
 import socket
+import sys
 
-from lab import equal, grid, main, wait_for
+from lab import TIMEOUT_S, equal, grid, main, wait_for
 
-# Without the example, a worker would count as ready after two seconds, also while it is held.
 MLMODEL = """flavors:
   command: {run: exec sh model.sh, rows: json}
 signature:
   inputs: '[{"name": "x", "type": "double"}]'
-saved_input_example_info: {serving_input_path: example.json}
 """
 # It predicts one number, and cannot start while the file `hold` exists.
 SCRIPT = """echo loaded {name} >&2
@@ -28,7 +27,6 @@ TAKES_OVER = "taking over"
 
 def model(lab, name, value=1, held=False):
     lab.write(f"{name}/MLmodel", MLMODEL)
-    lab.write(f"{name}/example.json", '{"inputs": {"x": [1]}}')
     lab.write(f"{name}/model.sh", SCRIPT.format(name=name, value=value, lab=lab.folder))
     lab.write("rows.csv", "x,y\n1,1\n2,1\n")
     if held:
@@ -46,7 +44,7 @@ def serve(lab, what, *args):
 
 
 def request(port, method, path, body=None):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
     connection.request(method, path, body, {"Content-Type": "application/json"})
     response = connection.getresponse()
     return response.status, response.read().decode()
@@ -137,7 +135,7 @@ def early_requests(lab):
         port = probe.getsockname()[1]
     lab.start("serve", model(lab, "slow", held=True), f"--http=127.0.0.1:{port}", "--web=none")
     wait_started(lab, "slow")
-    clients = [http.client.HTTPConnection("127.0.0.1", port, timeout=60) for _ in range(2)]
+    clients = [http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S) for _ in range(2)]
     for client in clients:
         client.request("POST", "/invocations", '{"inputs": {"x": [1]}}',
                        {"Content-Type": "application/json"})
@@ -145,6 +143,58 @@ def early_requests(lab):
     clients[0].close()
     os.remove(lab.path("slow.hold"))
     equal(json.load(clients[1].getresponse()), {"predictions": [1]})
+
+
+# Each notes when it has been loading for 3 s. The second waits for a thread, as Java's does.
+LOADS = ("sleep 3; touch ../late; while [ -e ../hold ]; do sleep 0.05; done",
+         f"""{sys.executable} -c 'import os, threading, time
+def load(late=time.monotonic() + 3):
+    while os.path.exists("../hold"):
+        if time.monotonic() > late: open("../late", "w").close()
+threading.Thread(target=load).start()'""")
+
+
+def slow_model(lab, name, value, load):
+    path = model(lab, name, value)
+    lab.write(f"{name}/model.sh", f"cd '{lab.path(name)}'\n{load}\n" + lab.read(f"{name}/model.sh"))
+    lab.write("hold", "")
+    return path
+
+
+def wait_late(lab):
+    wait_for("a long start", lambda: os.path.exists(lab.path("late")))
+    os.remove(lab.path("late"))
+
+
+def slow_start(lab):
+    """A model without an input example is not ready while it loads, however long that takes."""
+    lab.winnow("models", "add", "m", slow_model(lab, "one", 1, LOADS[0]))
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        port = probe.getsockname()[1]
+    server = lab.start("serve", "m/latest", f"--http=127.0.0.1:{port}", "--web=none")
+    wait_late(lab)
+    equal(request(port, "GET", "/ping")[0], 503)
+    os.remove(lab.path("hold"))
+    equal(predict(port), 1)
+    lab.winnow("models", "add", "m", slow_model(lab, "two", 2, LOADS[1]))
+    wait_late(lab)
+    assert "now serving m/2" not in server.err(), server.err()
+    equal(predict(port), 1)
+    os.remove(lab.path("hold"))
+    server.wait_err("now serving m/2")
+    equal(predict(port), 2)
+
+
+def polling_model(lab):
+    """It never waits for input, and is served all the same."""
+    path = model(lab, "polls")
+    lab.write("polls/model.sh", f"""exec {sys.executable} -uc 'import os, select, time
+while True:
+    time.sleep(0.2)
+    if select.select([0], [], [], 0)[0]: print("4\\n" * os.read(0, 9999).count(10), end="")'""")
+    _, port = serve(lab, path)
+    equal(predict(port), 4)
+    assert "does not appear to wait for input" in lab.winnow("logs", "serve-polls").out
 
 
 def registered_again(lab):
@@ -284,4 +334,4 @@ def first_model(lab):
 
 main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
      logs_are_kept, first_model, slots_are_full, second_server, interrupted_check, keeps_capacity,
-     early_requests)
+     early_requests, slow_start, polling_model)
