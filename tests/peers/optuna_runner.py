@@ -11,9 +11,11 @@ import textwrap
 from lab import Lab, equal, repo, wait_for
 
 sys.path.append(repo("tests", "lib"))
+import forked_python  # noqa: E402
 import slurm_site  # noqa: E402
 
-PYTHON = os.environ.get("OPTUNA_PYTHON", sys.executable)
+# Importing Optuna takes three quarters of a short script's time.
+PYTHON = os.environ.get("OPTUNA_PYTHON") or forked_python.start("optuna")
 OWN_PROCESSES = ("--set", "run.preload=true")
 HEAD = """\
 import json, math, os, random, sys, time, warnings

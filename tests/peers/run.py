@@ -36,6 +36,7 @@ def run_part(name, options):
         [prefix / "bin/python", HERE / "run_part.py", name, *options], stdout=subprocess.PIPE,
         text=True, env={"WINNOW_TEST_DEADLINE_S": str(deadline_s), **os.environ,
                         "PATH": f"{prefix}/bin:{os.environ['PATH']}",
+                        "OPTUNA_PYTHON": str(prefix / "bin/python"),
                         "PYTHONPATH": str(ROOT / "tests/lib")})
     passed = done.returncode == 0
     print(f"{'ok' if passed else 'FAILED'} {name} ({time.monotonic() - start:.0f} s): "
