@@ -12,12 +12,9 @@ set(WINNOW_TEST_ENVIRONMENT
 set(WINNOW_SKIPPED "(^|\n)skipped: ")
 
 function(add_unit_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "LIBS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "LIBS")
   if(NOT arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "add_unit_test(${name}): no source file")
-  endif()
-  if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 300)
   endif()
   add_executable(test_${name} ${arg_UNPARSED_ARGUMENTS})
   target_link_libraries(test_${name} PRIVATE ${arg_LIBS} testlib)
@@ -27,7 +24,7 @@ function(add_unit_test name)
   add_test(NAME test_${name} COMMAND test_${name})
   # Unit tests are short and rarely wait, so they start last and keep the cores busy to the end.
   set_tests_properties(test_${name} PROPERTIES COST -1
-    TIMEOUT ${arg_TIMEOUT} ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}" LABELS unit)
+    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}" LABELS unit)
 endfunction()
 
 # label_tests(LABEL test...)

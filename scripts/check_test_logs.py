@@ -16,8 +16,6 @@ ALLOWED_REASONS = re.compile(r"one CPU|MLflow is not installed")
 MISSING_PRIVILEGES = re.compile(r"only root|no [a-z]+ namespaces|no control groups")
 # The summaries of cmocka, unittest and node.
 SKIP_COUNT = re.compile(r"^(?:\[  SKIPPED \] (?:\w+: )?|OK \(skipped=|[#ℹ] skipped )(\d+)", re.M)
-# The simulation stops at a time limit, which may come before the end of its range of seeds.
-SEED_COUNT = re.compile(r"simulated hours.*\n(\d+) passed, 0 failed$", re.M)
 
 
 def read_outputs(log: Path) -> Iterator[Tuple[str, str]]:
@@ -47,8 +45,6 @@ def main() -> int:
     outputs = [test for log in args.logs for test in read_outputs(log)]
     errors = [f"{name} ran in no build" for name in sorted(expected - dict(outputs).keys())]
     for name, output in outputs:
-        for count in SEED_COUNT.findall(output):
-            print(f"{name} ran {count} seeds")
         for reason in skip_reasons(output):
             needs_root = name in args.root_tests and MISSING_PRIVILEGES.search(reason)
             if args.strict and not needs_root and not ALLOWED_REASONS.search(reason):

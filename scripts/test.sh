@@ -8,7 +8,9 @@ usage="usage: scripts/test.sh            run the unit tests and end-to-end tests
        scripts/test.sh --all      add sanitizers, fault injection and the slow tests; installs a
                                   browser and PostgreSQL
        scripts/test.sh --system   as root: install sshd and Slurm, and run the tests that need
-                                  them or root"
+                                  them or root
+       scripts/test.sh --stress   run the end-to-end tests in random order, beside four busy
+                                  processes"
 
 fail() {
     echo "$*" >&2
@@ -21,7 +23,7 @@ case "$*" in
     select_by=--label-exclude labels='^(system|slow|fault|sim|fuzz|tidy|web|install)$'
     scripts/bootstrap.sh build web test
     ;;
---all)
+--all | --stress)
     select_by=--label-exclude labels='^system$'
     scripts/bootstrap.sh build web test all
     ;;
@@ -52,8 +54,9 @@ run_tests() (
     export NPM_CONFIG_USERCONFIG="${NPM_CONFIG_USERCONFIG:-$HOME/.npmrc}"
     export HOME="$scratch"
     unset XDG_CONFIG_HOME XDG_DATA_HOME XDG_STATE_HOME
+    shift 2
     # Many tests wait more than they compute.
-    ctest --preset "$preset" -j "$((3 * $(nproc)))" "$select_by" "$labels" \
+    ctest --preset "$preset" -j "$((3 * $(nproc)))" "$select_by" "$labels" "$@" \
         -E "^($(joined '|' "$excluded"))$"
 )
 
@@ -80,8 +83,9 @@ check_logs() {
 }
 
 scratch=$(mktemp -d)
-build=
-trap '[ -z "$build" ] || kill "$build" 2>/dev/null || true; rm -rf "$scratch"' EXIT
+background=
+trap 'kill $background 2>/dev/null || true; rm -rf "$scratch"' EXIT
+trap 'exit 1' INT TERM
 
 # This continues the demo's build, and adds only the programs of the chosen tests.
 if [ $# = 0 ]; then
@@ -97,6 +101,19 @@ if [ $# = 0 ]; then
     exit "$status"
 fi
 
+if [ "$1" = --stress ]; then
+    scripts/build.sh release winnow
+    others=$(list_tests release -R '^(test|sim|tidy|fuzz)(_|$)')
+    WINNOW_UNBUILT_TESTS=$(joined ';' "$others") scripts/build.sh release
+    prepare_run
+    for _ in 1 2 3 4; do
+        while :; do :; done &
+        background="$background $!"
+    done
+    run_tests release "$others" --schedule-random
+    exit
+fi
+
 # The unit tests, the simulation and one script per feature run only with sanitizers.
 scripts/build.sh dev winnow-trial
 sanitized='^(unit|sim|fuzz|sanitized)$'
@@ -105,7 +122,7 @@ release_only=$(list_tests dev -LE "$sanitized" && list_tests dev -L '^no_sanitiz
 
 # The sanitized build uses the CPU time that the release build and its tests leave.
 nice -n 19 scripts/build.sh dev >"$scratch/build.log" 2>&1 &
-build=$!
+background=$!
 # Some warnings appear only with full optimisation.
 WINNOW_WERROR=ON WINNOW_UNBUILT_TESTS=$(joined ';' "$sanitized_only") scripts/build.sh release
 # Listing tests replaces CTest's log, so it must precede the run.
@@ -114,7 +131,8 @@ root_tests=$(list_tests release --label-regex "$as_root")
 prepare_run
 run_tests release "$sanitized_only" || status=$?
 
-wait "$build" || { cat "$scratch/build.log"; exit 1; }
+wait "$background" || { cat "$scratch/build.log"; exit 1; }
+background=
 dev_tests=$(list_tests dev "$select_by" "$labels")
 run_tests dev "$release_only" || status=$?
 

@@ -16,7 +16,7 @@ add_subdirectory(fuzz)
 function(add_program_test name)
   add_test(NAME ${name} COMMAND ${ARGN})
   set_tests_properties(${name} PROPERTIES
-    TIMEOUT 600 LABELS "integration" SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
+    LABELS "integration" SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}"
     ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib")
 endfunction()
 

@@ -14,9 +14,6 @@ endforeach()
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 math(EXPR most_slots "2 * ${cores}")
 set_property(TEST first_sweep_xgboost PROPERTY PROCESSORS ${most_slots})
-# They import Optuna dozens of times, which takes up to eight minutes beside other tests.
-set_property(TEST python_optuna_resume python_optuna_scripts python_optuna_subprocesses
-  python_optuna_study_attributes PROPERTY TIMEOUT 900)
 get_directory_property(tests_so_far TESTS)
 label_tests(no_sanitizers ${tests_so_far})
 

@@ -21,7 +21,7 @@ function(add_fault_test name script)
   add_test(NAME fault_${name} COMMAND Python3::Interpreter
     "${CMAKE_CURRENT_SOURCE_DIR}/${script}.py" ${ARGN})
   set_tests_properties(fault_${name} PROPERTIES
-    TIMEOUT 240 LABELS fault
+    LABELS fault
     ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};WINNOW_UNDER_TEST=$<TARGET_FILE:winnow>;WINNOW_FAULT_PRELOAD=$<TARGET_FILE:winnow-fault>;WINNOW_NFS_PRELOAD=$<TARGET_FILE:winnow-nfs>;WINNOW_LOCKS_PRELOAD=$<TARGET_FILE:winnow-locks>;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
@@ -36,6 +36,7 @@ add_fault_test(full full)
 add_fault_test(database_locks database_locks)
 add_fault_test(full_home full_home)
 add_fault_test(home_walk home_walk)
+add_fault_test(races races)
 add_fault_test(reclaim reclaim)
 add_fault_test(stall stall)
 add_fault_test(keygen keygen_faults)

@@ -8,7 +8,7 @@ import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib")]
-from lab import DEADLINE_S, equal, grid, main, wait_for  # noqa: E402
+from lab import TIMEOUT_S, equal, grid, main, wait_for  # noqa: E402
 
 TRIAL = "echo {y} >model; echo value={y}"
 
@@ -33,7 +33,7 @@ def run(lab, name):
 def request(url, body=None):
     data = json.dumps(body).encode() if body else None
     with urllib.request.urlopen(urllib.request.Request(
-            url, data, {"Content-Type": "application/json"}), timeout=DEADLINE_S) as response:
+            url, data, {"Content-Type": "application/json"}), timeout=TIMEOUT_S) as response:
         return json.load(response)
 
 

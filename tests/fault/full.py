@@ -8,7 +8,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "..", "lib"))
 from faulty import faulty_env  # noqa: E402
-from lab import WINNOW, Lab, all_cells, cells, equal, grid, main  # noqa: E402
+from lab import TIMEOUT_S, WINNOW, Lab, all_cells, cells, equal, grid, main  # noqa: E402
 
 PRINTING = """--help
 run --help
@@ -41,7 +41,7 @@ def stdout_without_space_is_an_error(lab):
         with open("/dev/full", "w") as full:
             done = subprocess.run([WINNOW, *line.split()], stdout=full, text=True,
                                   stderr=subprocess.PIPE, stdin=subprocess.DEVNULL,
-                                  cwd=lab.folder, env=lab.env, timeout=60)
+                                  cwd=lab.folder, env=lab.env, timeout=TIMEOUT_S)
         equal(done.returncode, 1, line)
         assert "cannot write to stdout" in done.stderr, f"{line}: {done.stderr}"
 

@@ -22,7 +22,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import small_disk  # noqa: E402
 from commands import Project  # noqa: E402
 from faulty import FULL, HomeDisk  # noqa: E402
-from lab import equal, grid, main, wait_for  # noqa: E402
+from lab import TIMEOUT_S, equal, grid, main, wait_for  # noqa: E402
 
 STEPS, SEED = map(int, (sys.argv[1:] + ["150", "1"][len(sys.argv[1:]):]))
 TRIALS = 6
@@ -39,7 +39,7 @@ def page_request(url, body=None):
     request = urllib.request.Request(url, body and json.dumps(body).encode(),
                                      {"Content-Type": "application/json"})
     try:
-        with urllib.request.urlopen(request, timeout=60) as response:
+        with urllib.request.urlopen(request, timeout=TIMEOUT_S) as response:
             return response.status, response.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()

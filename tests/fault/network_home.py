@@ -11,7 +11,7 @@ import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "..", "lib")]
-from lab import equal, main, wait_for  # noqa: E402
+from lab import TIMEOUT_S, equal, main, wait_for  # noqa: E402
 from nodes import PretendedNodes  # noqa: E402
 
 SWEEP = """sweep: 1
@@ -66,9 +66,9 @@ def a_command_on_another_node_serves_its_page(lab, first, second):
     def steer(action):
         request = urllib.request.Request(f"{api}sweeps/s/{action}", b"{}",
                                          {"Content-Type": "application/json"})
-        urllib.request.urlopen(request, timeout=60).close()
+        urllib.request.urlopen(request, timeout=TIMEOUT_S).close()
 
-    with urllib.request.urlopen(api + "events", timeout=60) as events:
+    with urllib.request.urlopen(api + "events", timeout=TIMEOUT_S) as events:
         events.readline()
         steer("pause")
         assert any(line.startswith(b"data:") and b"paused" in line for line in events)
@@ -77,7 +77,7 @@ def a_command_on_another_node_serves_its_page(lab, first, second):
 
     def state():
         try:
-            with urllib.request.urlopen(api + "sweeps/s", timeout=60) as response:
+            with urllib.request.urlopen(api + "sweeps/s", timeout=TIMEOUT_S) as response:
                 return json.load(response)["state"]
         except urllib.error.HTTPError:  # the coordinator is being replaced
             return None

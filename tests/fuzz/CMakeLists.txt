@@ -18,7 +18,7 @@ function(add_fuzz_target name)
   set_target_properties(fuzz_${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
   set_tests_properties(fuzz_${name} PROPERTIES
-    TIMEOUT 120 ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}" LABELS fuzz)
+    ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}" LABELS fuzz)
 endfunction()
 
 add_fuzz_target(yaml fuzz_yaml.c LIBS base)

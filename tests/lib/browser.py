@@ -59,7 +59,7 @@ class Site(ThreadingHTTPServer):
     def handle_error(self, *_):
         """A browser that is closed leaves connections behind."""
 
-    def reported(self, deadline_s=60):
+    def reported(self, deadline_s=600):
         """The next page's (path, value)."""
         return self.reports.get(timeout=deadline_s)
 
@@ -92,7 +92,7 @@ class Handler(BaseHTTPRequestHandler):
             self.forward(body)
 
     def forward(self, body):
-        connection = http.client.HTTPConnection(self.server.behind, timeout=60)
+        connection = http.client.HTTPConnection(self.server.behind, timeout=600)
         connection.putrequest(self.command, self.path, skip_host=True, skip_accept_encoding=True)
         for name, value in self.headers.items():
             connection.putheader(name, value)

@@ -22,8 +22,11 @@ OBSERVER = os.environ.get("WINNOW_OBSERVER", WINNOW)
 PROGRAM = contextvars.ContextVar("program", default=WINNOW)
 QUERIES = {"ls", "show", "trials", "best", "metrics", "logs", "runs", "agents"}
 QUERIES_SEEN = set()
-# Generous: a machine under load and sanitizers; a test that passes does not wait for it.
+# Only catches hangs. It counts the time of an idle machine, see Deadline.
 DEADLINE_S = float(os.environ.get("WINNOW_TEST_DEADLINE_S", 60))
+STRETCH_MAX = 8  # so that a deadline comes before the end of a trial's `sleep 600`
+# For the timeouts of sockets and subprocess.run, which count the wall clock's time.
+TIMEOUT_S = STRETCH_MAX * DEADLINE_S
 
 
 def repo(*parts):
@@ -52,9 +55,33 @@ def program_for(args, status):
     return PROGRAM.get()
 
 
+class Deadline:
+    """Its time passes more slowly while processes queue for the CPUs, as their work does."""
+
+    def __init__(self, seconds=DEADLINE_S):
+        self.left_s, self.checked = seconds, time.monotonic()
+
+    def has_passed(self):
+        with open("/proc/loadavg") as file:
+            runnable = int(file.read().split()[3].partition("/")[0])
+        before, self.checked = self.checked, time.monotonic()
+        stretch = min(max(1, runnable / os.cpu_count()), STRETCH_MAX)
+        self.left_s -= (self.checked - before) / stretch
+        return self.left_s < 0
+
+    def call(self, function):
+        """Repeats a method of Popen that takes a timeout."""
+        while True:
+            try:
+                return function(timeout=1)
+            except subprocess.TimeoutExpired:
+                if self.has_passed():
+                    raise
+
+
 def wait_for(what, condition, deadline_s=DEADLINE_S):
     """Asks condition() until it gives something true, and gives that."""
-    end = time.monotonic() + deadline_s
+    deadline = Deadline(deadline_s)
     pause = 0.01
     while True:
         start = time.monotonic()
@@ -62,7 +89,7 @@ def wait_for(what, condition, deadline_s=DEADLINE_S):
         if found:
             return found
         now = time.monotonic()
-        if now > end:
+        if deadline.has_passed():
             raise AssertionError(f"waited {deadline_s:.0f} s for {what}")
         # A condition that starts a process would otherwise keep a whole core busy.
         pause = min(2 * pause, max(0.05, 6 * (now - start)), 0.4)
@@ -118,7 +145,7 @@ class Process:
 
     def wait(self, deadline_s=DEADLINE_S):
         try:
-            return self.popen.wait(deadline_s)
+            return Deadline(deadline_s).call(self.popen.wait)
         except subprocess.TimeoutExpired:
             raise AssertionError(f"winnow {' '.join(self.args)} did not end\n"
                                  f"{self.out()}\n{self.err()}")
@@ -181,10 +208,15 @@ class Lab:
 
     def winnow(self, *args, status=0, env=None):
         """Runs to the end and checks the exit status (None: any)."""
-        done = subprocess.run([program_for(args, status), *args], capture_output=True, text=True,
-                              stdin=subprocess.DEVNULL, cwd=self.folder,
-                              env={**self.env, **(env or {})}, timeout=DEADLINE_S)
-        result = Result(args, done.returncode, done.stdout, done.stderr)
+        with subprocess.Popen([program_for(args, status), *args], stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+                              cwd=self.folder, env={**self.env, **(env or {})}) as done:
+            try:
+                out, err = Deadline().call(done.communicate)
+            except BaseException:
+                done.kill()
+                raise
+        result = Result(args, done.returncode, out, err)
         assert status is None or done.returncode == status, f"expected {status}: {result}"
         return result
 

@@ -19,7 +19,7 @@ class Client:
 
     def __init__(self, url, token=None):
         self.address = urllib.parse.urlparse(url).netloc
-        self.connection = http.client.HTTPConnection(self.address, timeout=60)
+        self.connection = http.client.HTTPConnection(self.address, timeout=600)
         self.headers = {"Content-Type": "application/json"}
         if token:
             self.headers["Authorization"] = f"Bearer {token}"

@@ -6,7 +6,7 @@ import shutil
 import subprocess
 
 import lab as lab_module
-from lab import DEADLINE_S, equal, grid
+from lab import TIMEOUT_S, equal, grid
 
 ADA, EVE = 65534, 65533  # need no entry in the list of users
 BELONGS = "belongs to user "
@@ -43,7 +43,7 @@ class User:
 
     def run(self, *args, status=0):
         process = self.start(*args)
-        out, err = process.communicate(timeout=DEADLINE_S)
+        out, err = process.communicate(timeout=TIMEOUT_S)
         assert process.returncode == status, f"{args}: {process.returncode}\n{out}\n{err}"
         return out, err
 

@@ -7,7 +7,7 @@ import shutil
 import socket
 import subprocess
 
-from lab import wait_for
+from lab import TIMEOUT_S, wait_for
 
 CONFIG = """ClusterName=test
 SlurmctldHost={host}(127.0.0.1)
@@ -90,7 +90,7 @@ class Slurm:
 
     def ask(self, *words):
         """What a command prints; nothing while the controller is not there yet."""
-        return subprocess.run(words, capture_output=True, text=True, timeout=60,
+        return subprocess.run(words, capture_output=True, text=True, timeout=TIMEOUT_S,
                               env={**os.environ, **self.env}).stdout
 
     def jobs(self, state="all"):

@@ -10,7 +10,7 @@ import termios
 from struct import pack
 from typing import Any, Sequence
 
-DEADLINE_S = 2 * float(os.environ.get("WINNOW_TEST_DEADLINE_S", 60))
+DEADLINE_S = 8 * float(os.environ.get("WINNOW_TEST_DEADLINE_S", 60))
 
 
 class Terminal:

@@ -12,12 +12,16 @@ target_link_libraries(winnow-sim PRIVATE sim_objects)
 set_target_properties(winnow-sim PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
 
-# With sanitizers, fewer seeds fit into the time.
-add_test(NAME sim COMMAND winnow-sim --seeds 1..5000 --seconds 40)
+# Sanitizers make a seed four times as slow, so that build takes fewer, and other ones.
+if(WINNOW_SANITIZE)
+  add_test(NAME sim COMMAND winnow-sim --seeds 301..380)
+else()
+  add_test(NAME sim COMMAND winnow-sim --seeds 1..300)
+endif()
 add_test(NAME sim_same COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/same.sh" $<TARGET_FILE:winnow-sim>)
 set_tests_properties(sim sim_same PROPERTIES
-  TIMEOUT 180 LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
+  LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
 label_tests(both_builds sim)
 label_tests(no_sanitizers sim_same)
 
@@ -43,5 +47,5 @@ foreach(name ${mutants})
   add_test(NAME sim_mutant_${name} COMMAND
     winnow-sim-${name} --seeds 1..1000 --expect-caught ${mutant_${name}_options})
   set_tests_properties(sim_mutant_${name} PROPERTIES
-    TIMEOUT 300 LABELS "sim;sim_mutants" ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
+    LABELS "sim;sim_mutants" ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
 endforeach()

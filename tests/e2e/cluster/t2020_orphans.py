@@ -16,7 +16,7 @@ def note():
 def stay():
     note()
     while True:
-        time.sleep(100)
+        time.sleep(600)
 
 if os.fork() == 0:
     stay()

@@ -48,7 +48,7 @@ def tree(pid):
 def goodbye(lab):
     """An orderly end leaves nobody either, and its trials are queued at once."""
     path = lab.write("sweep.yaml", grid("g", 2, 1, f"echo $$ >>{lab.path('pids')}; "
-                                        "echo value={x}; exec sleep 100"))
+                                        "echo value={x}; exec sleep 600"))
     coordinator, endpoint = lab.coordinator()
     agent = lab.agent(endpoint, "a", "--slots", "2")
     lab.winnow("submit", path, "--connect", endpoint)

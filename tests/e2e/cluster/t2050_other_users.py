@@ -7,7 +7,7 @@ import socket
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import DEADLINE_S, equal, grid, main, wait_for
+from lab import TIMEOUT_S, equal, grid, main, wait_for
 from other_user import ADA, BELONGS, EVE, User
 
 
@@ -35,7 +35,7 @@ def over_tcp(lab):
     agent.wait_err("connected to")
     wait_for("the sweep's end", lambda: lab.state() == "finished")
     stranger.terminate()
-    stranger.communicate(timeout=DEADLINE_S)
+    stranger.communicate(timeout=TIMEOUT_S)
     equal(stranger.returncode, 0)
     equal(agent.end(), 0)
     equal(coordinator.end(), 0)
@@ -70,7 +70,7 @@ def own_user_and_root(lab):
     lab.winnow("stop", "last", "--home", ada.path("home"))
     eve.refused("ls", "--connect", endpoint)
     coordinator.terminate()
-    coordinator.communicate(timeout=DEADLINE_S)
+    coordinator.communicate(timeout=TIMEOUT_S)
     equal(coordinator.returncode, 0)
 
 
@@ -85,7 +85,7 @@ def with_a_key(lab):
     eve.run("submit", "s.yaml", "--follow", *where)
     equal([(s["name"], s["state"]) for s in lab.json("ls")], [(f"of-{EVE}", "finished")])
     agent.terminate()
-    agent.communicate(timeout=DEADLINE_S)
+    agent.communicate(timeout=TIMEOUT_S)
     equal(agent.returncode, 0)
     equal(coordinator.end(), 0)
 

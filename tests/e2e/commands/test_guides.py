@@ -20,7 +20,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from lab import DEADLINE_S, OBSERVER, WINNOW, Lab, equal, main, repo, wait_for
+from lab import OBSERVER, TIMEOUT_S, WINNOW, Lab, equal, main, repo, wait_for
 
 DOCS = Path(repo("docs"))
 FENCE = re.compile(r"^```(?P<language>\w*)(?P<info>[^\n]*)\n(?P<body>.*?)^```$", re.M | re.S)
@@ -52,7 +52,7 @@ def shell(lab, script, program=WINNOW):
                                    stdin=subprocess.DEVNULL, stdout=output, stderr=output,
                                    start_new_session=True)
     try:
-        status = process.wait(3 * DEADLINE_S)
+        status = process.wait(TIMEOUT_S)
     except subprocess.TimeoutExpired:
         status = "timeout"
     finally:

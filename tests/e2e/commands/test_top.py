@@ -6,7 +6,7 @@ import signal
 import termios
 import time
 
-from lab import DEADLINE_S, WINNOW, Lab, equal, grid, wait_for
+from lab import DEADLINE_S, TIMEOUT_S, WINNOW, Deadline, Lab, equal, grid, wait_for
 from terminal import Terminal
 
 
@@ -18,11 +18,11 @@ class Top(Terminal):
     def wait(self, text, deadline_s=DEADLINE_S):
         """Until it writes the text. Only what changes is written, so now and then it is made to
         write all of its page."""
-        end = time.monotonic() + deadline_s
+        deadline = Deadline(deadline_s)
         drawn = time.monotonic()
         while text.encode() not in self.output:
             assert self.process.poll() is None, self.output
-            assert time.monotonic() < end, f"waited for {text!r}: {self.output[-4000:]!r}"
+            assert not deadline.has_passed(), f"waited for {text!r}: {self.output[-4000:]!r}"
             if time.monotonic() > drawn + 1:
                 self.output = b""
                 self.process.send_signal(signal.SIGWINCH)
@@ -33,7 +33,7 @@ class Top(Terminal):
     def ended(self, status):
         wait_for("its end", lambda: not self.read())
         equal(termios.tcgetattr(self.fd), self.initial_settings, "settings of the terminal")
-        self.process.wait(DEADLINE_S)
+        self.process.wait(TIMEOUT_S)
         self.close()
         equal(self.process.returncode, status)
         assert b"\x1b[?1049l" in self.output, "the screen from before is not back"

@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import urllib.request
 
-from lab import equal, grid, main
+from lab import TIMEOUT_S, equal, grid, main
 
 V1 = "/api/winnow/v1/"
 API = "/api/2.0/mlflow/"
@@ -82,7 +82,7 @@ def follows_a_new_home(lab):
     assert f":{url.removeprefix('http://')} " in ui.out().split("ssh -N -L")[1]
     equal(curl(url + V1 + "sweeps"), "[]")
     assert not os.path.exists(lab.home)
-    with urllib.request.urlopen(url + V1 + "events", timeout=60) as events:
+    with urllib.request.urlopen(url + V1 + "events", timeout=TIMEOUT_S) as events:
         events.readline()
         run(lab, "a")
         assert any(line.startswith(b"data:") for line in events)

@@ -17,6 +17,6 @@ foreach(part prefix completion old_kernel)
   add_test(NAME install_${part}
     COMMAND Python3::Interpreter "${CMAKE_CURRENT_SOURCE_DIR}/test_${part}.py"
       "${PROJECT_BINARY_DIR}" "${PROJECT_SOURCE_DIR}")
-  set_tests_properties(install_${part} PROPERTIES TIMEOUT 300 LABELS "install"
+  set_tests_properties(install_${part} PROPERTIES LABELS "install"
     ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT};PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/lib")
 endforeach()

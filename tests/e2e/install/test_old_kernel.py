@@ -27,7 +27,7 @@ class OldKernel(unittest.TestCase):
         with open(path, "w") as out:
             out.write(SWEEP.format(**values))
         done = subprocess.run(OLD + [WINNOW, "run", "-q", path], cwd=folder, text=True, check=False,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120)
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=600)
         trials = subprocess.run([WINNOW, "trials", "-o", "json"], cwd=folder, check=True,
                                 stdout=subprocess.PIPE).stdout
         return done.stdout, json.loads(trials)
@@ -48,7 +48,7 @@ class OldKernel(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             left = os.path.join(folder, "left")
             command = json.dumps(["sh", "-c", "setsid sh -c 'trap \"\" TERM; while :; do date >>"
-                                  f"{left}; sleep 0.1; done' & sleep 60; echo loss={{x}}"])
+                                  f"{left}; sleep 0.1; done' & sleep 600; echo loss={{x}}"])
             _, trials = self.sweep(folder, command=command, trials=1, limit="2s")
             self.assertEqual(trials[0]["state"], "failed")
             size = os.path.getsize(left)

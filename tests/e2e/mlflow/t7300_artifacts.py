@@ -8,7 +8,7 @@ import os
 import threading
 import urllib.parse
 
-from lab import equal, grid, main, wait_for
+from lab import TIMEOUT_S, equal, grid, main, wait_for
 from mlflow_http import Client
 
 PROXY = "/api/2.0/mlflow-artifacts/artifacts"
@@ -238,7 +238,7 @@ def wrong_use(lab):
     equal(files.ask("GET", "x")[0], 404)
     equal(kept(lab), [])
     # A body that never ends leaves nothing behind.
-    half = http.client.HTTPConnection(client.address, timeout=60)
+    half = http.client.HTTPConnection(client.address, timeout=TIMEOUT_S)
     half.putrequest("PUT", f"{PROXY}/{files.place}/half")
     half.putheader("Content-Length", "1000000")
     half.endheaders(b"x" * 1000)

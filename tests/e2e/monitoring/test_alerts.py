@@ -9,7 +9,7 @@ import re
 import threading
 import time
 
-from lab import equal, main, wait_for
+from lab import TIMEOUT_S, equal, main, wait_for
 
 # Its name would break a Prometheus label, mention a chat's members and run a command.
 COLUMN = '@all "x" \\ $(touch ran)'
@@ -129,7 +129,7 @@ def files_together(lab):
 
 
 def call(port, path, body=None):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
     connection.request("POST" if body else "GET", path, body and json.dumps(body),
                        {"Content-Type": "application/json"})
     response = connection.getresponse()

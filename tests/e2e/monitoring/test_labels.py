@@ -6,7 +6,7 @@ import json
 import math
 import sys
 
-from lab import equal, main, repo
+from lab import TIMEOUT_S, equal, main, repo
 
 sys.path.append(repo("tests", "e2e", "teams"))
 from team_clients import Team  # noqa: E402
@@ -38,7 +38,7 @@ def serve(lab, ids, *args):
     server = lab.start("serve", "m/1", "--http", "127.0.0.1:0", "--web", "none",
                        "--watch", "36500d", "--id", "order", *args)
     port = int(server.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
     body = json.dumps({"dataframe_records": [{"order": one, "x": 10} for one in ids]})
     connection.request("POST", "/invocations", body, {"Content-Type": "application/json"})
     equal(connection.getresponse().status, 200)

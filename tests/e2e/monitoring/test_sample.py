@@ -8,7 +8,7 @@ import os
 import re
 import shutil
 
-from lab import equal, main, wait_for
+from lab import TIMEOUT_S, equal, main, wait_for
 
 MLMODEL = """flavors: {command: {run: sh predict.sh}}
 signature: {inputs: '[{"type": "long", "name": "COLUMN", "required": true}]'}
@@ -31,7 +31,7 @@ def serve(lab, *args, model="m/1", env=None):
 
 
 def send(port, path, body=None, headers=None):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
     connection.request("POST" if body else "GET", path, body,
                        {"Content-Type": "application/json", **(headers or {})})
     response = connection.getresponse()

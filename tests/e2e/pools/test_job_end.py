@@ -15,7 +15,7 @@ epoch=$(cat "$file" 2>/dev/null || echo 0)
 echo "STEP loss=$((epoch == 1 ? 5 : 50 + epoch))"
 echo $((epoch + ADVANCE)) >"$file.new"; mv "$file.new" "$file"
 [ $epoch = 3 ] && exit
-touch LAB/saved$WINNOW_ATTEMPT; exec sleep 100
+touch LAB/saved$WINNOW_ATTEMPT; exec sleep 600
 """
 
 # As Slurm's srun: its task is no descendant, and is killed when srun gets TERM.

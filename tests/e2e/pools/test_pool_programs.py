@@ -11,7 +11,7 @@ import shutil
 import subprocess
 
 from batch_site import Site, kubernetes_expand
-from lab import Lab, equal, main, process_alive, repo, wait_for
+from lab import TIMEOUT_S, Lab, equal, main, process_alive, repo, wait_for
 
 SEED = int(os.environ.get("WINNOW_SEED", "7"))
 NAME = "winnow-0123abcd-%d"
@@ -51,8 +51,9 @@ class Pool:
             "WINNOW_CONNECT": "tcp://10.0.0.5:5570", "WINNOW_KEY": lab.path("pool.key")}
 
     def call(self, *args, status=0, **env):
-        done = subprocess.run([self.program, *args], capture_output=True, text=True, timeout=60,
-                              stdin=subprocess.DEVNULL, cwd=self.folder, env={**self.env, **env})
+        done = subprocess.run([self.program, *args], capture_output=True, text=True,
+                              timeout=TIMEOUT_S, stdin=subprocess.DEVNULL, cwd=self.folder,
+                              env={**self.env, **env})
         assert done.returncode == status, f"{args}: {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done
 

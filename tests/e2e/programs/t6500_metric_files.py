@@ -292,7 +292,7 @@ def stopped_early(lab):
 import time
 with open("log-" + __import__("os").environ["WINNOW_TRIAL"] + ".csv", "w", 1) as f:
     f.write("step,loss\\n1,5\\n2,50\\n")
-    time.sleep(100)
+    time.sleep(600)
 """
     lab.winnow("run", sweep(lab, "s", "{csv: log-$WINNOW_TRIAL.csv}", program,
                             more="stop: {pruner: threshold, upper: 9}"))

@@ -21,7 +21,7 @@ def no_retry(lab):
 
 def fail_sweep(lab):
     """At once: nothing waits for the program, which would run on."""
-    script = "if [ {y} = 2 ]; then echo no such dataset; sleep 100; fi; echo value=1"
+    script = "if [ {y} = 2 ]; then echo no such dataset; sleep 600; fi; echo value=1"
     lab.winnow("run", lab.write("s.yaml", rule("f", script, "no such (data|file)", "fail-sweep")),
                status=1)
     sweep = lab.json("show", "f")

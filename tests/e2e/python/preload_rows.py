@@ -176,7 +176,7 @@ import time
 print(open("/proc/self/cgroup").read().count("winnow"), "groups", flush=True)
 if N:
     data = b"x" * (150 << 20)
-    time.sleep(60)
+    time.sleep(600)
 """
 EVENTS = """
 import socket, struct, time
@@ -334,7 +334,7 @@ libc.pthread_setname_np(thread, b"jemalloc_bg_thd")
 """),
     row("starts a process", "import lib\nprint('running', os.waitpid(lib.pid, os.WNOHANG))",
         r"running \(0, 0\)",
-        library="import os\npid = os.spawnlp(os.P_NOWAIT, 'sleep', 'sleep', '60')",
+        library="import os\npid = os.spawnlp(os.P_NOWAIT, 'sleep', 'sleep', '600')",
         start=cut("starts a process")),
     row("opens a device", "import lib\nprint(lib.device.read(1))", "x00",
         library="device = open('/dev/zero', 'rb')", start=cut("keeps '/dev/zero' open")),

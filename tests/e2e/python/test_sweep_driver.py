@@ -5,7 +5,7 @@ import signal
 import subprocess
 import sys
 
-from lab import DEADLINE_S, WINNOW, equal, grid, main, process_alive, repo, wait_for
+from lab import TIMEOUT_S, WINNOW, equal, grid, main, process_alive, repo, wait_for
 
 sys.path.insert(0, repo("python"))
 os.environ["WINNOW_PROGRAM"] = WINNOW
@@ -82,10 +82,10 @@ def test_killed_driver(lab):
     script = start_script(lab)
     pid = held_trial(lab)
     script.kill()
-    script.communicate(timeout=DEADLINE_S)
+    script.communicate(timeout=TIMEOUT_S)
     assert not process_alive(pid)
     lab.write("go", "")
-    out, err = start_script(lab).communicate(timeout=DEADLINE_S)
+    out, err = start_script(lab).communicate(timeout=TIMEOUT_S)
     equal(sorted(out.splitlines()), ["0 finished", "1 finished", "2 finished"], err)
 
 
@@ -96,7 +96,7 @@ def test_interrupt_lets_running_trials_finish(lab):
     script.send_signal(signal.SIGINT)
     assert any("waiting for" in line for line in script.stderr)
     lab.write("go", "")
-    out, err = script.communicate(timeout=DEADLINE_S)
+    out, err = script.communicate(timeout=TIMEOUT_S)
     assert out.startswith("1 finished\n") and "KeyboardInterrupt" in err, (out, err)
 
 

@@ -17,7 +17,7 @@ def start(lab: Lab, checkpoint: str = "none") -> "tuple[Process, int]":
     """Returns the command and its helper's pid, once the trial runs."""
     lab.write("neighbour/data", "kept")
     script = (f"[ -e {lab.path('started')} ] || (echo 1 >model; echo >{lab.path('started')}; "
-              "sleep 60); echo value=1")
+              "sleep 600); echo value=1")
     sweep = grid("s", 1, 1, script, "project: {copy: true}\nartifacts: [model]\n")
     lab.write("p/s.yaml", sweep.replace("run: {", f"run: {{checkpoint: {checkpoint}, "))
     run = lab.start("run", "p/s.yaml", *OPTIONS)

@@ -53,7 +53,7 @@ class Trial:
             lab.write(file, lines(curve[:5] if fate == "resumed" else curve))
             if fate == "resumed":
                 lab.write(file + ".2", lines(curve[5:], 5))
-            lab.write(file + ".end", "exec sleep 60" if fate == "pruned" else
+            lab.write(file + ".end", "exec sleep 600" if fate == "pruned" else
                       f"exit {int(fails or fate == 'resumed')}")
             chosen = {"last": curve[-1:], "mean3": curve[-3:], "best": [sweep.pick(curve)]}
             self.runs.append(Run(self.name + (f".{seed}" if seed > 1 else ""), curve,

@@ -5,7 +5,7 @@ import contextlib
 import json
 import subprocess
 
-from lab import DEADLINE_S, WINNOW
+from lab import TIMEOUT_S, WINNOW
 
 
 def write_sweep(lab, name, space, more="", trials=20, objective="objective: {metric: loss}"):
@@ -25,7 +25,7 @@ def ask_tell(lab, file, requests, *words):
     done = subprocess.run([WINNOW, "ask-tell", file, "--home", lab.home, *words],
                           input="".join(json.dumps(r) + "\n" for r in requests),
                           capture_output=True, text=True, cwd=lab.folder, env=lab.env,
-                          timeout=DEADLINE_S)
+                          timeout=TIMEOUT_S)
     assert done.returncode == 0, done.stderr
     return [json.loads(line) for line in done.stdout.splitlines()], done.stderr
 

@@ -5,7 +5,7 @@ same study again after kill -9."""
 import json
 import subprocess
 
-from lab import WINNOW, equal, main
+from lab import TIMEOUT_S, WINNOW, equal, main
 
 SPACE = "space:\n  x: {float: [0, 1]}\n  k: [a, b]\n"
 BUDGET = "budget: {trials: 4}\n"
@@ -37,7 +37,7 @@ class Study:
 
     def end(self):
         self.popen.stdin.close()
-        equal(self.popen.wait(30), 0)
+        equal(self.popen.wait(TIMEOUT_S), 0)
         equal(self.popen.stdout.read(), "", "no more answers than requests")
 
     def kill(self):

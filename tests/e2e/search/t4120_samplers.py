@@ -7,7 +7,7 @@ import json
 import os
 import subprocess
 
-from lab import WINNOW, equal, main, wait_for
+from lab import TIMEOUT_S, WINNOW, equal, main, wait_for
 
 SAMPLERS = ("random", "qmc", "qmc, sequence: halton", "grid", "tpe", "cmaes", "gp", "auto")
 
@@ -66,7 +66,7 @@ def asked(lab, path, trials):
         equal(send({"tell": number, "value": value(answer["params"])}), {"ok": True})
     equal(send({"ask": True}), {"done": "budget"})
     popen.stdin.close()
-    equal(popen.wait(30), 0)
+    equal(popen.wait(TIMEOUT_S), 0)
     return found
 
 

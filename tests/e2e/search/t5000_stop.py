@@ -55,7 +55,7 @@ def stubborn_programs(lab):
     script = f"""
 case $n in
 1) trap '' TERM;;
-2) sleep 300 & echo $! >>{pids}; sleep 300 & echo $! >>{pids};;
+2) sleep 600 & echo $! >>{pids}; sleep 600 & echo $! >>{pids};;
 3) trap 'exit 0' TERM;;
 4) trap 'echo step=4 value=7; exit 3' TERM;;
 esac

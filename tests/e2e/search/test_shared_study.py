@@ -7,7 +7,7 @@ import os
 import subprocess
 import sys
 
-from lab import DEADLINE_S, WINNOW, equal, grid, main, repo, wait_for
+from lab import TIMEOUT_S, WINNOW, equal, grid, main, repo, wait_for
 
 OK = {"ok": True}
 
@@ -26,7 +26,7 @@ class Client:
 
     def end(self):
         self.process.stdin.close()
-        equal(self.process.wait(DEADLINE_S), 0)
+        equal(self.process.wait(TIMEOUT_S), 0)
 
     def kill(self):
         self.process.kill()
@@ -172,7 +172,7 @@ def python_with_a_key(lab):
     _, endpoint = lab.coordinator()
     path = os.path.dirname(WINNOW) + os.pathsep + os.environ["PATH"]
     subprocess.run([sys.executable, "-c", PYTHON, endpoint, key, lab.home], check=True,
-                   env={**lab.env, "PYTHONPATH": repo("python"), "PATH": path}, timeout=DEADLINE_S)
+                   env={**lab.env, "PYTHONPATH": repo("python"), "PATH": path}, timeout=TIMEOUT_S)
 
 
 main(same_decisions_as_in_memory, only_a_dead_client_loses_its_trials, clients_outlive_a_run,

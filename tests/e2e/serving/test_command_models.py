@@ -6,7 +6,7 @@ import json
 import os
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import equal, main, wait_for
+from lab import TIMEOUT_S, equal, main, wait_for
 
 MLMODEL = """flavors:
   command: {run: sh model.sh, rows: ROWS}
@@ -57,7 +57,7 @@ def serve(lab, *args, **fields):
     port = int(process.wait_out(r"serving \S+ at http://127.0.0.1:(\d+)").group(1))
 
     def predict(x):
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
         connection.request("POST", "/invocations", json.dumps({"inputs": {"x": [x]}, **fields}),
                            {"Content-Type": "application/json"})
         response = connection.getresponse()

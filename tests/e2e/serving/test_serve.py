@@ -12,7 +12,7 @@ import subprocess
 import threading
 import time
 
-from lab import equal, main, wait_for
+from lab import TIMEOUT_S, equal, main, wait_for
 
 MLMODEL = """flavors:
   command: {run: ./score, rows: json}
@@ -50,7 +50,7 @@ def serve(lab, what, *args):
 
 
 def ask(port, method, path, body=None, headers=JSON):
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=60)
+    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
     connection.request(method, path, body, headers)
     answer = connection.getresponse()
     return answer.status, answer.read().decode(), answer
@@ -147,7 +147,7 @@ class Load:
             thread.start()
 
     def run(self, client):
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=TIMEOUT_S)
         x = client
         while not self.ended:
             x += len(self.threads)

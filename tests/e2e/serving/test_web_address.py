@@ -4,7 +4,7 @@
 import socket
 import urllib.request
 
-from lab import equal, grid, main
+from lab import TIMEOUT_S, equal, grid, main
 
 MLMODEL = """flavors:
   command: {run: python3 score.py}
@@ -49,7 +49,7 @@ def web_option(lab):
         else:
             page = server.wait_err(r"(http://127.0.0.1:(\d+)/)#/models")
             assert page.group(2) != "5000", page.group(0)
-            with urllib.request.urlopen(page.group(1), timeout=60) as response:
+            with urllib.request.urlopen(page.group(1), timeout=TIMEOUT_S) as response:
                 equal(response.status, 200)
         equal(server.end(), 0)
 

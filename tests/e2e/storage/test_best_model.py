@@ -10,7 +10,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from lab import DEADLINE_S, Lab, equal, main, wait_for
+from lab import TIMEOUT_S, Lab, equal, main, wait_for
 from s3_server import Server
 
 KIB, MIB = 1 << 10, 1 << 20
@@ -210,7 +210,7 @@ def test_kill_while_storing(lab: Lab) -> None:
     coordinator, endpoint = lab.coordinator()
     lab.winnow("submit", "project/s.yaml")
     agent = lab.agent(endpoint, "a")
-    deadline = time.monotonic() + DEADLINE_S
+    deadline = time.monotonic() + TIMEOUT_S
     while not any(len(path.name) == 64 for path in files_below(lab.path("home/artifacts"))):
         assert time.monotonic() < deadline, "the model did not arrive"
         time.sleep(0.002)

@@ -9,7 +9,7 @@ import shutil
 import urllib.parse
 import urllib.request
 
-from lab import equal, main, wait_for
+from lab import TIMEOUT_S, equal, main, wait_for
 from s3_server import SECRET, Refused, Server, sha
 
 MIB = 1024 * 1024
@@ -55,7 +55,7 @@ def waiting(lab):
 
 def get(url, **headers):
     request = urllib.request.Request(urllib.parse.quote(url, "/:=?"), headers=headers)
-    with urllib.request.urlopen(request, timeout=60) as answer:
+    with urllib.request.urlopen(request, timeout=TIMEOUT_S) as answer:
         return answer.read()
 
 
@@ -151,7 +151,7 @@ def killed(lab):
     server.hold = lambda method, key: method == "PUT"
     lab.winnow("submit", "s.yaml", "--follow")
     wait_for("an object", server.files)
-    server.held.wait(60)
+    server.held.wait(TIMEOUT_S)
     equal(places(lab), {"m": "here"})
     coordinator.kill()
     server.hold = None

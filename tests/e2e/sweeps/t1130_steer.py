@@ -6,10 +6,10 @@ import re
 import time
 import urllib.request
 
-from lab import equal, grid, main, wait_for
+from lab import TIMEOUT_S, equal, grid, main, wait_for
 
 SLOW = "echo value={x}{y}; sleep 0.1"
-HELD = "echo value={x}{y}; exec sleep 100"
+HELD = "echo value={x}{y}; exec sleep 600"
 
 
 def attempts_ended(lab):
@@ -77,7 +77,7 @@ def offline(lab):
 
 
 def post(url):
-    urllib.request.urlopen(urllib.request.Request(url, method="POST"), timeout=20).read()
+    urllib.request.urlopen(urllib.request.Request(url, method="POST"), timeout=TIMEOUT_S).read()
 
 
 def followed(lab):

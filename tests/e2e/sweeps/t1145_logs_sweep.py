@@ -74,7 +74,7 @@ def interrupted(lab):
     lab.winnow("run", lab.write("bad.yaml", grid("bad", 2, 2, "echo no; exit 3")), status=1)
     said = lab.winnow("logs", "bad", "-f", status=1)
     assert said.out.count("no\n") >= 3 and "winnow resume bad" in said.err, said
-    run = lab.start("run", lab.write("sweep.yaml", grid("g", 2, 1, "echo first {x}; sleep 60")))
+    run = lab.start("run", lab.write("sweep.yaml", grid("g", 2, 1, "echo first {x}; sleep 600")))
     wait_for("a trial", lambda: lab.executing() > 0)
     follows = [lab.start("logs", ref, "-f") for ref in ("last", "last/0")]
     for logs in follows:

@@ -94,7 +94,7 @@ def some_fail(lab):
 
 
 def time_limit(lab):
-    text = grid("g", 1, 1, "trap '' TERM; echo value=1; sleep 100").replace(
+    text = grid("g", 1, 1, "trap '' TERM; echo value=1; sleep 600").replace(
         "grace: 1s", "grace: 100ms, time_limit: 300ms")
     lab.winnow("run", lab.write("sweep.yaml", text), status=None)
     trial = lab.json("show", "last/0")

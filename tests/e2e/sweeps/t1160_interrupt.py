@@ -26,7 +26,7 @@ def drain(lab):
 
 
 def stop_at_second(lab):
-    path = lab.write("sweep.yaml", grid("g", 2, 1, "echo $$; echo value=1; exec sleep 100"))
+    path = lab.write("sweep.yaml", grid("g", 2, 1, "echo $$; echo value=1; exec sleep 600"))
     run = lab.start("run", path, "--slots", "2")
     wait_for("two running", lambda: lab.executing() == 2)
     pids = [int(wait_for("a log", lambda n=n: lab.winnow("logs", f"last/{n}", status=None)
@@ -42,7 +42,7 @@ def stop_at_second(lab):
 
 
 def term(lab):
-    path = lab.write("sweep.yaml", grid("g", 2, 1, "echo value=1; exec sleep 100"))
+    path = lab.write("sweep.yaml", grid("g", 2, 1, "echo value=1; exec sleep 600"))
     run = lab.start("run", path, "--slots", "2")
     wait_for("two running", lambda: lab.executing() == 2)
     equal(run.end(20), 130)

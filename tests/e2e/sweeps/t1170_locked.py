@@ -5,7 +5,7 @@ from lab import equal, grid, main, wait_for
 
 
 def second_run(lab):
-    path = lab.write("sweep.yaml", grid("g", 2, 1, "echo value=1; exec sleep 100"))
+    path = lab.write("sweep.yaml", grid("g", 2, 1, "echo value=1; exec sleep 600"))
     run = lab.start("run", path)
     wait_for("it runs", lambda: lab.executing())
     result = lab.winnow("run", path, status=1)

@@ -6,7 +6,7 @@ import os
 
 from lab import equal, grid, main, wait_for
 
-HELD = "echo value={x}{y}; exec sleep 100"
+HELD = "echo value={x}{y}; exec sleep 600"
 
 
 def sweep(lab, fails, x=2, y=4, more=""):

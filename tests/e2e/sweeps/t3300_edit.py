@@ -5,7 +5,7 @@ home or on one that nobody holds; what was tried stays."""
 import os
 import subprocess
 
-from lab import WINNOW, equal, grid, main, wait_for
+from lab import TIMEOUT_S, WINNOW, equal, grid, main, wait_for
 from terminal import Terminal
 
 # Its trials wait for the file `go`, so that a test can look at what runs.
@@ -106,7 +106,7 @@ def whole_file(lab):
     equal(lab.json("edit", "last", changed)["status"], "unchanged")
     with open(changed) as file:
         done = subprocess.run([WINNOW, "edit", "last", "-"], stdin=file, env=lab.env,
-                              capture_output=True, text=True, timeout=20)
+                              capture_output=True, text=True, timeout=TIMEOUT_S)
     equal((done.returncode, done.stdout), (0, "s finished, unchanged\n"))
     coordinator.end()
 
@@ -153,7 +153,7 @@ def grid_grows(lab):
 
 def stopped(lab):
     """A grid that was stopped goes on with --resume: every cell, once."""
-    run = lab.start("run", lab.write("g.yaml", grid("g", 2, 3, "sleep 100")),
+    run = lab.start("run", lab.write("g.yaml", grid("g", 2, 3, "sleep 600")),
                     "--slots", "2")
     wait_for("two running", lambda: lab.executing() == 2)
     lab.winnow("stop", "last")

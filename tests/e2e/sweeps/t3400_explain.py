@@ -6,7 +6,7 @@ import json
 
 from lab import equal, grid, main, wait_for
 
-HELD = "echo value={x}{y}; exec sleep 100"
+HELD = "echo value={x}{y}; exec sleep 600"
 
 
 def codes(found):
@@ -142,7 +142,7 @@ def cluster(lab):
 
 def checkpoints(lab):
     """Waits for the agent that has its files, begins anew elsewhere, goes on there."""
-    script = "echo value=$WINNOW_RESUME; : >$WINNOW_CHECKPOINT_DIR/f; exec sleep 100"
+    script = "echo value=$WINNOW_RESUME; : >$WINNOW_CHECKPOINT_DIR/f; exec sleep 600"
     coordinator, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--lease", "2s")
     lab.winnow("submit", lab.write("c.yaml", grid("c", 1, 1, script).replace(
         "{grace: 1s}", "{grace: 1s, checkpoint: local}")), "--connect", endpoint)

@@ -15,7 +15,7 @@ import sqlite3
 import statistics
 import time
 
-from lab import DEADLINE_S, Lab, equal, main
+from lab import TIMEOUT_S, Lab, equal, main
 
 STEPS = 12
 FIXED_RATE = "0.9"  # outside the range
@@ -66,13 +66,13 @@ class Paper:
     def kill(self, process, ledger: str) -> set[str]:
         """Kills while cells are submitted or trained. Returns the runs that have their result."""
         trainings, delay_s = self.random.choice([0, 0, 1, 3, 6]), self.random.uniform(0, 0.08)
-        deadline = time.monotonic() + DEADLINE_S
+        deadline = time.monotonic() + TIMEOUT_S
         while process.alive() and len(self.lab.lines(ledger)) < trainings:
             assert time.monotonic() < deadline, "nothing is trained"
             time.sleep(0.002)
         time.sleep(0 if trainings else delay_s)
         process.kill()
-        with contextlib.closing(sqlite3.connect(self.lab.path("home/store.db"), DEADLINE_S)) as db:
+        with contextlib.closing(sqlite3.connect(self.lab.path("home/store.db"), TIMEOUT_S)) as db:
             return {run for run, in db.execute(RECORDED_RUNS)}
 
     def run(self, *options: str, may_be_killed=True) -> bool:

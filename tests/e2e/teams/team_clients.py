@@ -9,7 +9,7 @@ import json
 import os
 import urllib.parse
 
-from lab import DEADLINE_S
+from lab import TIMEOUT_S
 
 OK, DENIED, MISSING, UNAUTHENTICATED = "ok", "denied", "missing", "unauthenticated"
 Outcome = collections.namedtuple("Outcome", "kind text")
@@ -28,7 +28,7 @@ class Http:
         """uid: the Unix account that opens the connection; this takes root."""
         self.uid = uid
         self.connection = http.client.HTTPConnection(urllib.parse.urlsplit(url).netloc,
-                                                     timeout=DEADLINE_S)
+                                                     timeout=TIMEOUT_S)
         self.headers = {"Content-Type": "application/json"}
         if token is not None:
             self.headers["Authorization"] = f"Bearer {token}"
@@ -103,7 +103,7 @@ class Zmq:
     def __init__(self, endpoint, key_file=None):
         self.socket = ctypes.c_void_p(self.lib.zmq_socket(self.context, self.DEALER))
         self.set(self.LINGER, bytes(ctypes.c_int(0)))
-        self.set(self.RCVTIMEO, bytes(ctypes.c_int(int(DEADLINE_S * 1000))))
+        self.set(self.RCVTIMEO, bytes(ctypes.c_int(int(TIMEOUT_S * 1000))))
         if key_file is not None:
             with open(key_file) as f:
                 for word, _, value in (line.strip().partition(" ") for line in f):

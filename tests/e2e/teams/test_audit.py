@@ -14,7 +14,7 @@ import time
 import urllib.error
 import urllib.request
 
-from lab import Lab, equal, grid, main, wait_for
+from lab import TIMEOUT_S, Lab, equal, grid, main, wait_for
 
 ACCOUNT = pwd.getpwuid(os.geteuid()).pw_name
 
@@ -63,7 +63,7 @@ def open_url(url, token, path, body=None):
         headers["Authorization"] = f"Bearer {token}"
     data = json.dumps(body).encode() if body else None
     return urllib.request.urlopen(urllib.request.Request(f"{url}/api/{path}", data, headers),
-                                  timeout=60)
+                                  timeout=TIMEOUT_S)
 
 
 def call(url, token, path, /, **body):
@@ -252,7 +252,7 @@ def chats(lab):
     paths = ["/services/T/B/x", "/api/v10/webhooks/1/x", "/v1/spaces/A/messages?key=x",
              "/workflows/1/triggers/manual/paths/invoke?sig=x"]
     line = "Error <!channel> <users/all> @everyone &#64;here [a](b) https://x www.evil.org"
-    lab.write("train.sh", f"echo '{line}'; sleep 60\n")
+    lab.write("train.sh", f"echo '{line}'; sleep 600\n")
     lab.write("sweep.yaml", "sweep: 1\nname: s\ncommand: sh train.sh\nobjective: {metric: x}\n"
               "space: {a: {float: [1, 9]}}\nbudget: {trials: 1}\n"
               "on_log: [{match: Error, do: fail-sweep}]\n"

@@ -10,7 +10,7 @@ import re
 import shutil
 import urllib.parse
 
-from lab import DEADLINE_S, equal, grid, main, repo, wait_for
+from lab import TIMEOUT_S, equal, grid, main, repo, wait_for
 from request_table import ROUTES, ROWS
 from team_clients import OK, Zmq
 
@@ -27,7 +27,7 @@ class Server:
         self.process, url = lab.tracking("--home", home)
         self.address = url.removeprefix("http://")
         self.endpoint = self.process.wait_out(r"ready: (tcp://[0-9.:]+)").group(1)
-        self.connection = http.client.HTTPConnection(self.address, timeout=DEADLINE_S)
+        self.connection = http.client.HTTPConnection(self.address, timeout=TIMEOUT_S)
 
     def send(self, user, method, path, args=None, body=None):
         headers = {"Authorization": "Bearer " + self.tokens[user]}
@@ -59,7 +59,7 @@ class Server:
                        {"text": text, "directory": self.lab.folder, **more})
 
     def stream(self, user, query="after=0"):
-        connection = http.client.HTTPConnection(self.address, timeout=DEADLINE_S)
+        connection = http.client.HTTPConnection(self.address, timeout=TIMEOUT_S)
         connection.request("GET", f"{V1}events?{query}",
                            headers={"Authorization": "Bearer " + self.tokens[user]})
         return connection.getresponse()

@@ -10,7 +10,7 @@ import socket
 import subprocess
 import urllib.parse
 
-from lab import DEADLINE_S, WINNOW, equal, grid, main, wait_for
+from lab import TIMEOUT_S, WINNOW, equal, grid, main, wait_for
 from mlflow_http import Client
 
 WHOAMI = "/api/2.0/mlflow/access/whoami"
@@ -46,7 +46,7 @@ def secret_file(lab, name):
 
 def connect(url):
     address = urllib.parse.urlparse(url)
-    return socket.create_connection((address.hostname, address.port), DEADLINE_S)
+    return socket.create_connection((address.hostname, address.port), TIMEOUT_S)
 
 
 def tokens(lab):
@@ -74,7 +74,7 @@ def tokens(lab):
         {}, bearer("the-token"), basic("x", "the-token"), basic("bob", "the-token"), bearer(bob))],
           [401, "key", "key", 401, "bob"])
     # More than are refused without a delay; none may reach its handler.
-    guesses = [http.client.HTTPConnection(url[len("http://"):], timeout=DEADLINE_S)
+    guesses = [http.client.HTTPConnection(url[len("http://"):], timeout=TIMEOUT_S)
                for _ in range(60)]
     for guess in guesses:
         guess.request("POST", "/api/2.0/mlflow/experiments/create", '{"name": "x"}', bearer("no"))
@@ -201,7 +201,7 @@ def accounts(lab):
     def run(uid, *command):
         return subprocess.run(command, user=uid, group=uid, extra_groups=[], cwd=directory,
                               env={**lab.env, "XDG_CACHE_HOME": directory}, text=True,
-                              capture_output=True, timeout=DEADLINE_S)
+                              capture_output=True, timeout=TIMEOUT_S)
 
     def names(uid):
         outputs = [run(uid, program, "whoami", "-o", "json").stdout,

@@ -9,7 +9,7 @@ import subprocess
 import urllib.error
 import urllib.request
 
-from lab import DEADLINE_S, WINNOW, equal, grid, main, repo
+from lab import TIMEOUT_S, WINNOW, equal, grid, main, repo
 
 
 def printed_steps():
@@ -28,7 +28,7 @@ def setup(lab):
     def shell(step):
         script = re.sub(r"localhost:(\d+)", lambda found: ports[found.group(1)], step)
         done = subprocess.run(["sh", "-ec", script], cwd=lab.folder, env=env, text=True,
-                              stdin=subprocess.DEVNULL, capture_output=True, timeout=DEADLINE_S)
+                              stdin=subprocess.DEVNULL, capture_output=True, timeout=TIMEOUT_S)
         assert done.returncode == 0, done
         return done.stdout
 
@@ -38,7 +38,7 @@ def setup(lab):
             headers={"Authorization": "Bearer " + lab.read(f"{user}.token").strip()})
         context = ssl.create_default_context(cafile=lab.path("cert.pem"))
         try:
-            return urllib.request.urlopen(request, context=context, timeout=DEADLINE_S).status
+            return urllib.request.urlopen(request, context=context, timeout=TIMEOUT_S).status
         except urllib.error.HTTPError as error:
             return error.code
 

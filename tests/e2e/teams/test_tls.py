@@ -9,7 +9,7 @@ import urllib.request
 import warnings
 
 from certificates import RSA, Authority, https_coordinator
-from lab import DEADLINE_S, equal, grid, main
+from lab import TIMEOUT_S, equal, grid, main
 
 COORDINATOR = ("coordinator", "--listen", "tcp://127.0.0.1:*", "--http", "127.0.0.1:0")
 MLMODEL = """flavors:
@@ -20,7 +20,7 @@ signature:
 
 
 def connect(url):
-    return socket.create_connection(("127.0.0.1", int(url.rsplit(":", 1)[1])), DEADLINE_S)
+    return socket.create_connection(("127.0.0.1", int(url.rsplit(":", 1)[1])), TIMEOUT_S)
 
 
 def handshake(url, context):
@@ -32,7 +32,7 @@ def handshake(url, context):
 def request(authority, url, data=None, method=None, **headers):
     asked = urllib.request.Request(url, data, {"Content-Type": "application/json", **headers},
                                    method=method)
-    return urllib.request.urlopen(asked, context=authority.context(), timeout=DEADLINE_S)
+    return urllib.request.urlopen(asked, context=authority.context(), timeout=TIMEOUT_S)
 
 
 def protocols(lab):

@@ -7,7 +7,7 @@ import os
 import re
 import subprocess
 
-from lab import DEADLINE_S, equal, grid, main
+from lab import TIMEOUT_S, equal, grid, main
 from request_table import ROWS
 from team_clients import OK, Http
 
@@ -48,7 +48,7 @@ def send(option, place, name, case):
     if "number" in args:
         args["ref" if "ref" in args else "run"] += f"/{args.pop('number')}"
     result = subprocess.run([os.environ["SEND_REQUEST"], option, place, name, json.dumps(args)],
-                            capture_output=True, text=True, timeout=DEADLINE_S)
+                            capture_output=True, text=True, timeout=TIMEOUT_S)
     equal(result.returncode, 0, f"{name} {option}: {result.stderr}")
     return json.loads(result.stdout)
 

@@ -6,7 +6,7 @@
 function(add_web_test name)
   add_test(NAME web_${name} COMMAND sh "${CMAKE_CURRENT_SOURCE_DIR}/run.sh"
     "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" ${ARGN})
-  set_tests_properties(web_${name} PROPERTIES TIMEOUT 600 LABELS "web"
+  set_tests_properties(web_${name} PROPERTIES LABELS "web"
     SKIP_REGULAR_EXPRESSION "${WINNOW_SKIPPED}")
   if(name STREQUAL "prepare")
     set_tests_properties(web_${name} PROPERTIES FIXTURES_SETUP web_packages)

@@ -258,7 +258,7 @@ test("ties are shown, parameters keep their spelling, and a late metric updates 
   assert.equal(await card.getByText("constant", { exact: true }).count(), 0);
   assert.match((await saved(button("CSV"))).toString(), /,None,/);
   await track("POST", "runs/log-metric", { run_id: ids[0], key: "loss", value: 0.5, step: 1, timestamp: 1 });
-  await page.getByRole("row", { name: /late-0.*best.*0\.5/ }).waitFor({ timeout: 20_000 });
+  await page.getByRole("row", { name: /late-0.*best.*0\.5/ }).waitFor();
   await card.getByText("share this value").waitFor({ state: "detached" });
   assert.equal((await names())[0], "late-0");
 });

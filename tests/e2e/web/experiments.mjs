@@ -5,7 +5,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, test } from "node:test";
 import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, settled, setUp, start,
-  track, url } from "./harness.mjs";
+  TIMEOUT_MS, track, url } from "./harness.mjs";
 
 const PIXEL = Buffer.from("iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==",
   "base64");
@@ -424,6 +424,7 @@ test("images are compared on a server that requires a token", async () => {
   const id = (await response.json()).run.info.run_id;
   await upload(server, { experiment: "0", id }, "plot.png", headers);
   const other = await browser.newPage();
+  other.setDefaultTimeout(TIMEOUT_MS);
   await other.goto(`${server}/#/compare?runs=${id}`);
   await other.getByLabel("Coordinator token").fill("secret-words");
   await other.getByRole("button", { name: "Open" }).click();

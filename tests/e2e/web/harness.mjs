@@ -13,6 +13,8 @@ import { after } from "node:test";
 import { chromium } from "playwright-core";
 
 const WINNOW = process.env.WINNOW;
+/** Only catches hangs. */
+export const TIMEOUT_MS = 240_000;
 /** Sets `window.broken` if it is ever taken for HTML. */
 export const HOSTILE = "<img src=x onerror=window.broken=1>";
 
@@ -77,8 +79,9 @@ export async function startBrowser(address, flags = []) {
   // The headless shell has the same engine, and draws no window around the page.
   const executablePath = process.env.CHROMIUM ?? execFileSync("sh",
     ["-c", "command -v chromium-headless-shell || command -v chromium"], { encoding: "utf8" }).trim();
-  browser = await chromium.launch({ executablePath, args: [...CHROMIUM_FLAGS, ...flags] });
+  browser = await chromium.launch({ executablePath, args: [...CHROMIUM_FLAGS, ...flags], timeout: TIMEOUT_MS });
   page = await browser.newPage({ viewport: { width: 1400, height: 1000 }, locale: "en-US" });
+  page.setDefaultTimeout(TIMEOUT_MS);
   page.on("pageerror", (error) => assert.fail(error));
   // The page logs the exceptions of its views. The browser's own messages have no arguments.
   page.on("console", (message) => {

@@ -8,7 +8,7 @@ import { createServer, request as ask } from "node:http";
 import { join } from "node:path";
 import { before, test } from "node:test";
 import { assertAccessible, browser, directory, HOSTILE, logRun, open, page, saved, settled, setUp,
-  start, startAgent, track, url, winnow } from "./harness.mjs";
+  start, startAgent, TIMEOUT_MS, track, url, winnow } from "./harness.mjs";
 
 const TRAIN = `import math, os, sys, time
 lr, depth, name = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
@@ -464,6 +464,7 @@ test("behind a proxy, with a token that is asked for once", async () => {
     "--listen", "tcp://127.0.0.1:*", "--http", "127.0.0.1:0", "--http-token-file", "token",
     "--http-prefix", "/lab");
   const context = await browser.newContext();
+  context.setDefaultTimeout(TIMEOUT_MS);
   for (const cut of [false, true]) {
     const page = await context.newPage();
     const server = await proxy(direct, cut);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { before, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { background, browser, directory, open, page, settled, setUp, url, winnow } from "./harness.mjs";
+import { background, browser, directory, open, page, settled, setUp, TIMEOUT_MS, url, winnow } from "./harness.mjs";
 
 const SPACE = { lr: { float: [1e-5, 0.1], scale: "log" }, opt: ["adam", "sgd"],
   momentum: { float: [0, 1], when: "opt == 'sgd'" } };
@@ -62,6 +62,7 @@ test(`each plot looks after ${UPDATES} updates as after a fresh load`, async () 
     await runTrials();
   }
   const context = await browser.newContext({ viewport: { width: 1400, height: 1000 }, locale: "en-US" });
+  context.setDefaultTimeout(TIMEOUT_MS);
   await context.clock.install();
   const tabs = await Promise.all(VIEWS.map(async (view) => {
     const tab = await context.newPage();

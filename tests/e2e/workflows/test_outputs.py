@@ -215,7 +215,7 @@ def damaged_output_is_replaced(lab):
 
 
 def time_budget_is_named(lab):
-    search(lab, "sleep 60", "objective: {metric: v}\n    budget: {time: 1s}")
+    search(lab, "sleep 600", "objective: {metric: v}\n    budget: {time: 1s}")
     failed = run(lab, status=1)
     assert "before a trial finished" in failed.out + failed.err, failed
 

@@ -38,7 +38,7 @@ set_target_properties(example_embed PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
 add_test(NAME example_embed COMMAND example_embed qmc)
 set_tests_properties(example_embed PROPERTIES
-  TIMEOUT 60 LABELS unit ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}"
+  LABELS unit ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}"
   PASS_REGULAR_EXPRESSION "^0\\.[01][0-9]* {\"lr\":")
 
 label_tests(no_sanitizers test_samplers_relate test_samplers_tpe_failures test_samplers_walk)
