@@ -40,3 +40,49 @@ jobs:
       # GCC 12's ThreadSanitizer cannot start with the 32 bits of address randomisation that Ubuntu sets.
       - run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - run: scripts/build.sh tsan && ctest --preset tsan -j "$(nproc)" -LE 'no_sanitizers|system'
+
+  fuzzers:
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: scripts/fuzz.sh 300
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: fuzz-findings
+          path: build-fuzz/findings
+
+  simulation:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    container: debian:12
+    strategy:
+      fail-fast: false
+      matrix:
+        mode: ['', --store, --wire, --jobs, --hosts, --commands, --matrix]
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+      - run: scripts/bootstrap.sh build test && WINNOW_WEB=OFF scripts/build.sh release winnow-sim
+      # Each run has seeds of its own, and repeating a run repeats them.
+      - run: |
+          first=$((2000000 + GITHUB_RUN_NUMBER * 30000))
+          build/tests/bin/winnow-sim --seeds "$first..$((first + 29999))" ${{ matrix.mode }}
+
+  compatibility:
+    runs-on: ubuntu-latest
+    timeout-minutes: 240
+    container:
+      image: debian:12
+      options: --init
+    steps:
+      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: git config --system safe.directory '*'
+      - run: scripts/bootstrap.sh build web test && scripts/build.sh release winnow winnow-trial
+      - run: scripts/compat.sh all
