@@ -10,7 +10,7 @@ import re
 import sys
 import tempfile
 
-FOLDERS = ("docs", "examples", "bench", "tests", "agent", "client", "coordinator", "core",
+FOLDERS = ("docs", "examples", "bench", "tests", "agent", "cli", "client", "coordinator", "core",
            "metrics", "package", "pruners", "serving", "store", "workflow")
 LINK = re.compile(r'\]\(([^)\s]+)\)|<img src="([^"]+)"')
 # Upper-case letters mark placeholders, as in test_NAME.c.
