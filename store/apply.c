@@ -318,7 +318,6 @@ static void roll_back(struct store *store)
 enum err_code store_commit(struct store *store, struct err *err)
 {
     int commits = store->wal.commits;
-    artifacts_store_released(store);
     stmt_do(stmt_use(&store->db, SQL_COMMIT));
     enum err_code code = db_end(&store->db, err);
     int frames = store->wal.commits != commits ? store->wal.pages : -1;
@@ -327,10 +326,8 @@ enum err_code store_commit(struct store *store, struct err *err)
     }
     if (code != ERR_OK) {
         roll_back(store);
-        return code;
     }
-    store->has_stored_released = store->released.len > 0;
-    return ERR_OK;
+    return code;
 }
 
 /* Nothing is written after the first failure, and then nothing is committed. */
@@ -355,6 +352,7 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
     logs_clean(store);
     removal_write(store, batch->removal);
     store_policy(store); /* a failure to load it must fail the batch */
+    artifacts_store_released(store);
     logs_sync(&store->logs);
     return store_commit(store, err);
 }

@@ -320,16 +320,13 @@ void artifacts_store_released(struct store *store)
         bind_blob(put, store->released.ptr,
                   store->released.len * sizeof *store->released.ptr);
         stmt_do(put);
-    } else if (store->has_stored_released) {
-        stmt_do(stmt_use(&store->db, SQL_RELEASED_CLEAR));
     }
 }
 
 void artifacts_recover(struct store *store)
 {
     struct stmt *row = stmt_use(&store->db, SQL_RELEASED);
-    store->has_stored_released = stmt_next(row);
-    struct str rest = str_from(store->has_stored_released ? col_text(row, 0) : "");
+    struct str rest = str_from(stmt_next(row) ? col_text(row, 0) : "");
     char hex[2 * ARTIFACT_HASH_BYTES + 1] = "";
     struct artifact_hash hash;
     for (size_t at = 0; at + sizeof hex - 1 <= rest.len; at += sizeof hex - 1) {

@@ -49,6 +49,7 @@ static enum err_code delete_chunk(struct store *store, int64_t points, struct er
 {
     struct db *db = &store->db;
     stmt_do(stmt_use(db, SQL_BEGIN));
+    stmt_do(stmt_use(db, SQL_RELEASED_CLEAR)); /* a removal's list can be long */
     for (uint64_t run; points > 0 && (run = next_removed_run(db)) != 0;) {
         struct stmt *first = stmt_of(db, SQL_REMOVED_FIRST_POINTS, run);
         bind_i64(first, points);

@@ -198,7 +198,7 @@ void kept_files_apply(struct store *store, const struct keep_ranking *ranking);
 /* See rec_artifacts_dropped.successor. */
 bool kept_files_await_successor(struct store *store, const struct record *record);
 bool artifact_rule_covers(const char *pattern, const char *path);
-/* Before a commit: stores `released`, or clears the list of the previous commit. */
+/* Before the batch's commit: stores `released`, in place of an earlier list. */
 void artifacts_store_released(struct store *store);
 /* Removes bytes that lost their last name in the batch. */
 void artifacts_committed(struct store *store);
@@ -490,7 +490,6 @@ struct store {
     struct policy *policy; /* see store_policy */
     bool policy_stale;
     VEC(struct artifact_hash) released; /* by the running batch, perhaps for good */
-    bool has_stored_released;           /* the last commit left such a list */
 };
 
 /* 16 bytes from 32 digits, and back. */
