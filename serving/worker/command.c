@@ -242,15 +242,15 @@ static bool has_loaded(struct command *command, int64_t waited_ms)
 {
     int64_t step_ms = mono_diff_ms(clock_mono(), command->polled);
     command->polled = clock_mono();
-    bool waits = is_idle(command);
-    if (waits && command->probe.reads_input) {
+    if (is_idle(command) && command->probe.reads_input) {
         return true;
     }
-    bool rests = !idle_probe_is_working(&command->probe);
+    enum effort effort = idle_probe_effort(&command->probe);
     /* One late poll must not decide. */
-    command->quiet_ms =
-        rests && waits ? command->quiet_ms + min_i64(step_ms, LOADING_POLL_MS_MAX) : 0;
-    command->asleep_ms += rests ? step_ms : 0;
+    command->quiet_ms = effort == EFFORT_WAITS
+                            ? command->quiet_ms + min_i64(step_ms, LOADING_POLL_MS_MAX)
+                            : 0;
+    command->asleep_ms += effort != EFFORT_WORKS ? step_ms : 0;
     if (command->asleep_ms < LOADING_ASLEEP_MS && waited_ms < LOADING_MS) {
         return command->quiet_ms >= LOADED_QUIET_MS;
     }

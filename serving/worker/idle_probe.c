@@ -155,34 +155,52 @@ bool idle_probe_is_idle(struct idle_probe *probe)
                               : activity != ACTIVITY_BUSY;
 }
 
+/* A shell gives its background commands /dev/null. */
+static bool has_input(int pid)
+{
+    struct stat input;
+    AUTO_FREE char *path = mem_printf("/proc/%d/fd/0", pid);
+    return stat(path, &input) == 0 && !S_ISCHR(input.st_mode);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): to DEPTH_MAX */
-static bool is_working(int pid, int depth)
+static enum effort effort_of(int pid, int depth)
 {
     AUTO_FREE char *path = mem_printf("/proc/%d/task", pid);
     AUTO_DIR struct dir threads = dir_open(path);
     AUTO_STRBUF struct strbuf text = STRBUF_INIT(PROC_BYTES_MAX);
+    bool reads = false;
+    bool sleeps = false;
     while (depth < DEPTH_MAX && dir_next(&threads)) {
         long thread = strtol(threads.name, NULL, 10);
         read_thread_file(pid, thread, "stat", &text);
         const char *state = strrchr(strbuf_cstr(&text), ')'); /* follows the name */
         if (state != NULL && (state[2] == 'R' || state[2] == 'D')) {
-            return true;
+            return EFFORT_WORKS;
         }
+        AUTO_FREE char *call = mem_printf("%s/%ld/syscall", path, thread);
+        AUTO_FD int file = open(call, O_RDONLY | O_CLOEXEC);
+        unsigned long fd = 0;
+        enum activity activity = read_activity(file, &fd);
+        reads = reads || (activity == ACTIVITY_READING && is_stdin(pid, fd));
+        sleeps = sleeps || (activity == ACTIVITY_BUSY && thread == pid);
         read_thread_file(pid, thread, "children", &text);
         const char *at = strbuf_cstr(&text);
         char *end = NULL;
         for (long child; (child = strtol(at, &end, 10)) > 0; at = end) {
-            if (is_working((int)child, depth + 1)) {
-                return true;
+            enum effort effort = effort_of((int)child, depth + 1);
+            if (effort == EFFORT_WORKS) {
+                return effort;
             }
+            sleeps = sleeps || effort == EFFORT_SLEEPS;
         }
     }
-    return false;
+    return sleeps && !reads && has_input(pid) ? EFFORT_SLEEPS : EFFORT_WAITS;
 }
 
-bool idle_probe_is_working(const struct idle_probe *probe)
+enum effort idle_probe_effort(const struct idle_probe *probe)
 {
-    return is_working(probe->pid, 0);
+    return effort_of(probe->pid, 0);
 }
 
 void idle_probe_reset(struct idle_probe *probe)

@@ -89,8 +89,14 @@ struct idle_probe {
 
 /* Also true if /proc does not tell. */
 bool idle_probe_is_idle(struct idle_probe *probe);
-/* Whether any thread of the program or its descendants runs or waits for a disk. */
-bool idle_probe_is_working(const struct idle_probe *probe);
+enum effort {
+    EFFORT_WAITS,
+    EFFORT_SLEEPS, /* a process that has input, and no thread that waits for it */
+    EFFORT_WORKS   /* any thread runs or waits for a disk */
+};
+
+/* Of the program and its descendants. */
+enum effort idle_probe_effort(const struct idle_probe *probe);
 /* Forgets what it has seen, and frees its resources. */
 void idle_probe_reset(struct idle_probe *probe);
 

@@ -197,6 +197,20 @@ while True:
     assert "does not appear to wait for input" in lab.winnow("logs", "serve-polls").out
 
 
+def sleeping_helpers(lab):
+    """Neither a background command nor a thread beside the reader keeps a model loading."""
+    threads = f"""exec {sys.executable} -uc 'import sys, threading, time
+threading.Thread(target=lambda: [print(4) for _ in sys.stdin]).start()
+while threading.active_count() > 1: time.sleep(0.5)'"""
+    for name, script in (("background", "sleep 600 >&2 & sed -u 's/.*/4/'; kill $!"),
+                         ("threads", threads)):
+        path = model(lab, name)
+        lab.write(f"{name}/model.sh", script)
+        _, port = serve(lab, path)
+        equal(predict(port), 4)
+        assert "does not appear" not in lab.winnow("logs", f"serve-{name}").out
+
+
 def registered_again(lab):
     """m/1 is replaced between two polls of the server."""
     _, endpoint = lab.coordinator()
@@ -334,4 +348,4 @@ def first_model(lab):
 
 main(several_attached, killed_and_back, ping_and_connect, registered_again, outdated_worker,
      logs_are_kept, first_model, slots_are_full, second_server, interrupted_check, keeps_capacity,
-     early_requests, slow_start, polling_model)
+     early_requests, slow_start, polling_model, sleeping_helpers)
