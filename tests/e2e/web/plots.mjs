@@ -90,10 +90,10 @@ test(`each plot looks after ${UPDATES} updates as after a fresh load`, async () 
     await settled();
     const fresh = await pictures(page, view[2].length);
     let differing;
-    // The last update may still be on its way.
-    for (let tries = 0; tries < 50 && differing?.length !== 0; tries++) {
+    // The last update may take any number of ticks, because the page pauses after a slow response.
+    for (const end = Date.now() + TIMEOUT_MS; Date.now() < end && differing?.length !== 0;) {
       await tick();
-      await sleep(tries === 0 ? 0 : 100);
+      await sleep(differing === undefined ? 0 : 100);
       const live = await pictures(tabs[at], fresh.length);
       differing = view[2].filter((_, i) => live[i] !== fresh[i]);
     }
