@@ -27,6 +27,11 @@ endif()
 # if a symbol is missing. So all symbols are made weak, also those that the compiler has added,
 # and `-z defs` fails the build if one is still required.
 include(Embed)
+set(weakener "${CMAKE_OBJCOPY}")
+if(weakener MATCHES "llvm-objcopy") # it leaves undefined symbols as they are
+  find_program(GNU_OBJCOPY objcopy REQUIRED)
+  set(weakener "${GNU_OBJCOPY}")
+endif()
 set(flush_flags -O2 -Wall -Wextra -fPIC -nostdlib -ffreestanding -fno-stack-protector
   -fno-asynchronous-unwind-tables)
 set(flush_link_flags -shared -nostdlib -Wl,-z,defs -Wl,-z,noexecstack -Wl,--build-id=none
@@ -50,7 +55,7 @@ foreach(bits 64 32)
   else()
     add_custom_command(OUTPUT "${file}"
       COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_flags} -r -o "${file}.o" ${sources}
-      COMMAND "${CMAKE_OBJCOPY}" --weaken "${file}.o"
+      COMMAND "${weakener}" --weaken "${file}.o"
       COMMAND "${CMAKE_C_COMPILER}" ${flag} ${flush_link_flags} -o "${file}" "${file}.o"
       DEPENDS ${sources} writes.h "${PROJECT_SOURCE_DIR}/package/rules/entry_names.h" VERBATIM)
   endif()
