@@ -330,12 +330,21 @@ def process_alive(pid):
         return False
 
 
-def main(*tests):
+def main(*tests, shares_python=False):
+    """With shares_python, each test takes over the unpacked Python package from the one before,
+    so that it is compiled only once."""
+    spare = Lab().path("python") if shares_python else None
     for test in tests:
         lab = Lab()
+        package = lab.path("cache", "winnow", "python")
+        if spare and os.path.isdir(spare):
+            os.makedirs(os.path.dirname(package), mode=0o700)
+            os.rename(spare, package)
         try:
             test(lab)
             lab.check_replay()
+            if spare and os.path.isdir(package):
+                os.rename(package, spare)
         except BaseException:
             print(f"FAILED {test.__name__}", file=sys.stderr)
             for process in lab.processes:

@@ -264,4 +264,4 @@ else:
          pruners_see_earlier_calls, tables_have_optunas_columns, nan_is_the_cause_of_a_failure,
          dropped_files_of_the_front_are_named, only_inputs_are_part_of_the_code,
          files_count_as_they_were_loaded, an_edit_in_the_first_trial_is_noticed,
-         quick_steps_are_all_stored_and_pruned_as_by_optuna)
+         quick_steps_are_all_stored_and_pruned_as_by_optuna, shares_python=True)

@@ -268,4 +268,4 @@ else:
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
          optuna_runner.pruning, optuna_runner.interrupt, each_overwritten_file_is_named,
          only_the_files_of_trials_collide, scratch_variables_need_no_warning,
-         messages_do_not_join_a_progress_bar)
+         messages_do_not_join_a_progress_bar, shares_python=True)

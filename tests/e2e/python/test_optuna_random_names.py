@@ -159,4 +159,4 @@ else:
     main(random_directories_come_back, ids_come_back_only_within_a_run,
          a_temporary_directory_keeps_its_files_or_stops, a_deleted_scratch_directory_is_made_again,
          a_temporary_file_keeps_the_best_model, temporary_data_is_made_again_and_compared,
-         a_temporary_file_is_deleted_at_the_end)
+         a_temporary_file_is_deleted_at_the_end, shares_python=True)

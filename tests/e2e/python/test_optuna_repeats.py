@@ -226,4 +226,4 @@ else:
          an_edit_does_not_reach_the_setup_of_later_trials, a_skipped_file_of_a_dataset_is_no_data,
          data_that_a_subprocess_of_the_setup_changes_is_reported,
          repeats_do_not_wait_for_the_callbacks_of_a_running_script,
-         a_generated_config_may_name_the_directory)
+         a_generated_config_may_name_the_directory, shares_python=True)

@@ -395,4 +395,4 @@ else:
          a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          a_late_change_of_a_large_variable_comes_back, kills_at_the_end_of_a_trial,
          a_moved_call_with_no_trials_left_is_the_same, lost_variables_are_named_again,
-         a_large_variable_is_not_copied)
+         a_large_variable_is_not_copied, shares_python=True)

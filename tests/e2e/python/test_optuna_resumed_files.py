@@ -172,4 +172,4 @@ else:
     main(files_and_callbacks_are_not_repeated, appended_lines_are_not_repeated,
          later_lines_are_never_removed, names_with_the_time_are_kept,
          names_with_the_time_are_kept_in_objects, no_empty_directory_is_left,
-         results_of_a_handler_are_not_repeated, delayed_records_are_not_removed)
+         results_of_a_handler_are_not_repeated, delayed_records_are_not_removed, shares_python=True)

@@ -228,4 +228,4 @@ else:
     main(reruns_leave_the_model, reruns_back_up_a_model_with_an_absolute_path,
          optuna_runner.basics, optuna_runner.storages_are_untouched, shared_file,
          preloaded_trials, setup_runs_once, unsafe_setup_is_repeated, repeats_need_the_same_modules,
-         repeats_draw_new_numbers, bounds_are_avoided, modules_and_warnings)
+         repeats_draw_new_numbers, bounds_are_avoided, modules_and_warnings, shares_python=True)

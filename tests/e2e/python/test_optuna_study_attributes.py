@@ -214,4 +214,4 @@ else:
          an_edited_attribute_starts_again, an_unnamed_attribute_gives_a_warning,
          an_edited_attribute_is_not_restored, an_edited_config_reaches_the_attributes,
          a_changed_attribute_stops_before_the_storage_changes,
-         workers_are_warned_only_of_keys_that_they_read)
+         workers_are_warned_only_of_keys_that_they_read, shares_python=True)

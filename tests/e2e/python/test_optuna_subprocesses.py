@@ -384,4 +384,5 @@ else:
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,
          the_config_of_another_run_stops_it, the_final_step_gets_its_own_config,
          a_link_that_another_run_has_moved_stops_it, a_timestamped_study_gets_all_trials,
-         so_does_a_link_from_before_the_first_run, each_round_keeps_its_timestamped_study)
+         so_does_a_link_from_before_the_first_run, each_round_keeps_its_timestamped_study,
+         shares_python=True)

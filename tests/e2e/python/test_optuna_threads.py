@@ -330,4 +330,5 @@ else:
          interrupted_subprocesses_run_again, a_shared_seed_is_named,
          a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
-         callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once, sigterm_waits_for_callbacks)
+         callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once, sigterm_waits_for_callbacks,
+         shares_python=True)
