@@ -131,9 +131,11 @@ struct rec_note {
  *  10  files may have `run.checkpoint: auto`, `run.resume` and `run.save_signal`; the
  *      reported steps decide whether an attempt continues a curve; a heading line
  *      gives its epoch to the lines below it
+ *  11  trials with any `run.checkpoint` run in copies, unless the file passes them
+ *      {checkpoint_dir}
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
-#define SWEEP_RULES 10u
+#define SWEEP_RULES 11u
 
 /* A coordinator opened the home, or one that runs compared its clocks. */
 struct rec_session {

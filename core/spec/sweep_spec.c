@@ -229,6 +229,14 @@ static void note_agent_needs(struct sweep_spec *spec)
     }
 }
 
+/* In one directory, trials would resume from each other's checkpoints. A program that
+ * is given {checkpoint_dir} saves there, and its other outputs stay in the project. */
+static bool saves_in_project(const struct sweep_spec *spec)
+{
+    return spec->rules >= 11 && spec->run.checkpoint != CHECKPOINT_NONE
+           && !spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR);
+}
+
 static void read_all(struct spec_item root,
                      const struct sweep_spec_input *input,
                      struct sweep_spec *spec)
@@ -251,6 +259,8 @@ static void read_all(struct spec_item root,
     spec_read_keys(&file, "", input, spec);
     spec_read_guess(spec_get(root, "space"), spec);
     note_agent_needs(spec);
+    spec->project.keeps_files |=
+        saves_in_project(spec); /* older agents may still run */
     if (spec_map_end(&file)) {
         spec_finish_once(root, spec);
         check_bound(root, input, spec);

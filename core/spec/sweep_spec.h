@@ -220,7 +220,7 @@ struct project {
     bool package; /* agents get the project from the coordinator; else they must see its
                      folder themselves */
     enum project_copying copying;
-    bool keeps_files;      /* `keep_files` or `checkpoint: auto`, which need copies */
+    bool keeps_files;      /* `keep_files` or `run.checkpoint`, which need copies */
     bool needs_copy;       /* each attempt replaces the `config` file in its copy */
     struct env_source env; /* as in the file; see sweep_spec_env */
     struct env_options env_options;

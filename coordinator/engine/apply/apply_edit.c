@@ -223,7 +223,8 @@ static char *text_for_agents(const char *text, const struct sweep_spec *spec)
     } changes[] = {
         { "artifacts", strbuf_cstr(&kept), spec->model.path != NULL },
         { "repeats", NULL, spec->seeds_len == 0 },
-        { "keep_files", NULL, !spec->project.keeps_files },
+        { "keep_files", NULL,
+          !spec->project.keeps_files || spec->agent_need.rules < 5 },
         { "spelling", NULL, !spec->space->overrides_spelling },
         { "run.parallel", parallel, spec->run.parallel_auto },
         { "run.resources.nodes", NULL, spec->run.resources.nodes <= 1 },
