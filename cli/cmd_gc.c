@@ -10,8 +10,10 @@
 #include "base/json_reader.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
+#include "base/sys/dir.h"
 #include "cli/io/output.h"
 #include "coordinator/files/packages.h"
+#include "store/checkpoint_dirs.h"
 #include "store/staged.h"
 
 /* ---- removing runs ---- */
@@ -194,6 +196,13 @@ static void say_freed(const struct where *where, const char *ids, struct strbuf 
             size);
     }
     strbuf_addc(out, '\n');
+    if (json_int(sizes, "checkpoints") > 0) {
+        num_format_size_about((uint64_t)json_int(sizes, "checkpoints"), size);
+        strbuf_addf(out, "would %s %s of checkpoints%s\n",
+                    where->connect == NULL ? "free" : "leave", size,
+                    where->connect == NULL ? ""
+                                           : ", which only winnow rm --home removes");
+    }
 }
 
 static int cmd_rm(const struct opts *opts)
@@ -258,6 +267,53 @@ static enum err_code remove_deleted(const struct where *where,
     return ERR_OK;
 }
 
+/* ---- checkpoints ---- */
+
+/* Those of an unknown sweep stay too: it may belong to another home, whose coordinator
+ * has `--share`, or this home may have been restored from an older backup. */
+static void print_kept(const struct where *where,
+                       const char *dir,
+                       const char *id,
+                       uint64_t bytes,
+                       struct strbuf *out)
+{
+    AUTO_JSON json_t *sweep = NULL;
+    char size[NUM_TEXT_SIZE];
+    num_format_size_about(bytes, size);
+    if (where_ask(where, "resolve", "ref", id, &sweep, NULL) != ERR_NOTFOUND) {
+        strbuf_addf(out,
+                    "kept %s of checkpoints for retry and resume of %s; winnow rm %.8s "
+                    "deletes them with the sweep\n",
+                    size, text_or(json_str(sweep, "name"), id), id);
+    } else {
+        strbuf_addf(out,
+                    "kept %s of checkpoints of an unknown sweep; delete %s/%s unless "
+                    "another home uses it\n",
+                    size, dir, id);
+    }
+}
+
+/* Returns their bytes. */
+static uint64_t report_checkpoints(const struct where *where, struct strbuf *out)
+{
+    AUTO_CHECKPOINT_DIRS struct checkpoint_dirs dirs =
+        checkpoint_dirs_find(where->home);
+    uint64_t total = 0;
+    for (size_t i = 0; i < dirs.paths.len; i++) {
+        AUTO_DIR struct dir sweeps = dir_open(dirs.paths.ptr[i]);
+        while (dir_next(&sweeps)) {
+            uint64_t bytes = run_id_is_valid(sweeps.name)
+                                 ? checkpoint_dir_size(dirs.paths.ptr[i], sweeps.name)
+                                 : 0;
+            if (bytes > 0) {
+                print_kept(where, dirs.paths.ptr[i], sweeps.name, bytes, out);
+            }
+            total += bytes;
+        }
+    }
+    return total;
+}
+
 static int cmd_gc(const struct opts *opts)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
@@ -286,6 +342,10 @@ static int cmd_gc(const struct opts *opts)
     }
     if (!dry_run) {
         reclaim_space(&where);
+    }
+    uint64_t kept = where.connect == NULL ? report_checkpoints(&where, &out) : 0;
+    if (kept > 0) {
+        json_put_i64(answer, "kept_checkpoint_bytes", (int64_t)kept);
     }
     if (format != OUTPUT_TABLE) {
         strbuf_reset(&out);
@@ -317,7 +377,8 @@ const struct verb cli_gc = {
     .text = "Files uploaded in the last hour are kept, because a new sweep may be about to\n"
             "use them. With --deleted, it first purges runs and experiments that were marked\n"
             "as deleted, which frees their files and names. It also removes the directories\n"
-            "that SSH pools have left on their hosts, unless a sweep may need them.\n",
+            "that SSH pools have left on their hosts, unless a sweep may need them.\n"
+            "Checkpoints are kept, and listed with their size.\n",
     .example = "  winnow gc --dry-run\n  winnow gc --deleted 30d\n",
 };
 /* clang-format on */

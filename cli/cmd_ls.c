@@ -32,6 +32,7 @@ static const struct table_column ls_columns[] = {
     { "metric", "metric", OUTPUT_TEXT, TABLE_PLAIN },
     { "start_time", "started", OUTPUT_TIME, TABLE_PLAIN },
     { "size", "size", OUTPUT_SIZE, TABLE_PLAIN },
+    { "checkpoint_size", "checkpoints", OUTPUT_SIZE, TABLE_PLAIN },
 };
 
 static const struct output_column ls_members[] = {
@@ -85,8 +86,11 @@ static enum err_code add_sizes(struct look *look, json_t *sweeps, struct err *er
         ids.len > 0 ? look_query(look, "sizes", args, &sizes, err) : ERR_OK;
     for (size_t i = 0; i < json_array_size(sweeps) && code == ERR_OK; i++) {
         json_t *sweep = json_array_get(sweeps, i);
-        json_copy_member(json_object_get(sizes, json_text(sweep, "id")), "size", sweep,
-                         "size");
+        const json_t *own = json_object_get(sizes, json_text(sweep, "id"));
+        json_copy_member(own, "size", sweep, "size");
+        if (json_int(own, "checkpoints") > 0) {
+            json_copy_member(own, "checkpoints", sweep, "checkpoint_size");
+        }
     }
     return code;
 }
@@ -191,7 +195,8 @@ const struct verb cli_ls = {
     .says = { { OPT_QUIET, LIST_QUIET } },
     .summary = "List sweeps, newest first",
     .text = "A sweep's size is that of its logs and stored artifacts, with identical files\n"
-            "counted once. With more than 10,000 trials in the home, it needs --size.\n\n"
+            "counted once. The column `checkpoints` has the disk use of unfinished trials'\n"
+            "checkpoints. With more than 10,000 trials in the home, both need --size.\n\n"
             INTERNAL_TEXT,
     .example = "  winnow ls -o json\n",
 };

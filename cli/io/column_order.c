@@ -44,6 +44,7 @@ static const struct {
     { "trials", "starred" },
     { "trials", "size" },
     { "run_id", "study_number" },
+    { "trials", "checkpoint_size" },
 };
 
 /* These were added to runs, in whichever list or export they appear. */

@@ -4,7 +4,7 @@
 #include "client/local_cluster/local_cluster.h"
 
 #include "agent/batch/batch.h"
-#include "agent/checkpoint.h"
+#include "agent/checkpoint.h" /* so that both CHECKPOINTS_NAME are compared */
 #include "agent/depot.h"
 #include "agent/helper/stale_copies.h"
 #include "agent/identity.h"
@@ -14,25 +14,14 @@
 #include "base/sys/network_fs.h"
 #include "client/connection/where.h"
 #include "core/states.h"
+#include "store/checkpoint_dirs.h"
 
 #define SWEEP_FILE "sweep"
-
-static char *dir_path(const char *home, unsigned number)
-{
-    return number == 1 ? fsx_path_join(home, "agent")
-                       : mem_printf("%s/agent-%u", home, number);
-}
-
-static bool is_past_last(const char *home, unsigned number)
-{
-    AUTO_FREE char *dir = dir_path(home, number);
-    return number > 1 && !fsx_exists(dir);
-}
 
 /* NULL: the directory is kept for no sweep. */
 static char *sweep_of(const char *home, unsigned number)
 {
-    AUTO_FREE char *dir = dir_path(home, number);
+    AUTO_FREE char *dir = home_agent_dir(home, number);
     AUTO_FREE char *path = fsx_path_join(dir, SWEEP_FILE);
     AUTO_STRBUF struct strbuf id = STRBUF_INIT(sizeof(struct run_id));
     return fsx_read_file(path, &id, NULL) == ERR_OK && id.len > 0 ? strbuf_take(&id)
@@ -46,7 +35,7 @@ static enum err_code lock(const char *home,
                           struct agent_dir *out,
                           struct err *err)
 {
-    AUTO_FREE char *dir = dir_path(home, number);
+    AUTO_FREE char *dir = home_agent_dir(home, number);
     enum err_code code = identity_lock_one(dir, is_ours, &out->lock_fd, err);
     if (code == ERR_OK) {
         out->path = mem_take(&dir);
@@ -72,7 +61,8 @@ static bool is_kept(const char *home, unsigned number)
 /* The first one above `after`; 0: none is. */
 static unsigned number_kept_for(const char *home, const char *sweep_id, unsigned after)
 {
-    for (unsigned n = after + 1; sweep_id != NULL && !is_past_last(home, n); n++) {
+    for (unsigned n = after + 1;
+         sweep_id != NULL && !home_agent_dir_is_past_last(home, n); n++) {
         AUTO_FREE char *id = sweep_of(home, n);
         if (id != NULL && strcmp(id, sweep_id) == 0) {
             return n;
@@ -111,7 +101,7 @@ enum err_code agent_dir_choose(const char *home,
     }
     /* A lone command continues its predecessor's sweep, and needs that spool. */
     bool takes_first = adopts;
-    for (unsigned n = 2; takes_first && !is_past_last(home, n); n++) {
+    for (unsigned n = 2; takes_first && !home_agent_dir_is_past_last(home, n); n++) {
         takes_first = !is_kept(home, n);
     }
     enum err_code code = takes_first ? lock(home, 1, true, out, err) : ERR_LOCKED;
@@ -163,11 +153,9 @@ void agent_dirs_remove_stale_copies(const char *home, bool is_alone)
 
 void agent_dirs_remove_checkpoints(const char *home, const char *sweep_id)
 {
-    AUTO_FREE char *in_home = mem_printf("%s/" CHECKPOINTS_NAME "/%s", home, sweep_id);
-    IGNORE_ERR(fsx_remove_tree(in_home, NULL), "it only takes space");
-    for (unsigned number = 1; !is_past_last(home, number); number++) {
-        AUTO_FREE char *dir = dir_path(home, number);
-        AUTO_FREE char *path = mem_printf("%s/" CHECKPOINTS_NAME "/%s", dir, sweep_id);
-        IGNORE_ERR(fsx_remove_tree(path, NULL), "its agent removes it when it is old");
+    AUTO_CHECKPOINT_DIRS struct checkpoint_dirs dirs = checkpoint_dirs_find(home);
+    for (size_t i = 0; i < dirs.paths.len; i++) {
+        AUTO_FREE char *path = fsx_path_join(dirs.paths.ptr[i], sweep_id);
+        IGNORE_ERR(fsx_remove_tree(path, NULL), "winnow gc reports what remains");
     }
 }

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* query_sizes.c – the `sizes` query: the bytes of the artifacts and logs of runs, with
- * the runs below them. It visits all of these, so it is no part of `ls`. */
+/* query_sizes.c – the `sizes` query: the bytes of the artifacts, logs and checkpoints
+ * of runs, with the runs below them. It visits them all, so it is no part of `ls`. */
 #include "store/query/query_matrix.h"
 
 #include "base/sys/fsx.h"
+#include "store/checkpoint_dirs.h"
 #include "store/offloaded.h"
 
 /* A file has its row also if it was refused or is still on its way. Only large ones are
@@ -79,6 +80,29 @@ static json_t *measure_experiments(struct store_reader *reader)
     return each;
 }
 
+/* Of a sweep, or of all cells of a matrix. */
+static int64_t checkpoint_bytes(struct store_reader *reader,
+                                const struct checkpoint_dirs *dirs,
+                                const struct ref *ref)
+{
+    if (dirs->paths.len == 0 || !db_ok(&reader->db)) {
+        return 0;
+    }
+    uint64_t bytes = checkpoint_dirs_size(dirs, ref->run_id.hex);
+    for (struct stmt *row = stmt_of(&reader->db, SQL_CELLS_ALL, ref->run);
+         stmt_next(row);) {
+        AUTO_REF struct ref cell = ref_load(reader, col_u64(row, CELL_RUN));
+        bytes += db_ok(&reader->db) ? checkpoint_dirs_size(dirs, cell.run_id.hex) : 0;
+    }
+    return (int64_t)bytes;
+}
+
+static json_t *with_checkpoints(json_t *sizes, int64_t bytes)
+{
+    json_put_i64(sizes, "checkpoints", bytes);
+    return sizes;
+}
+
 json_t *query_sizes(struct store_reader *reader, struct json_reader *args)
 {
     if (json_object_get(args->object, "runs") == NULL) {
@@ -89,14 +113,21 @@ json_t *query_sizes(struct store_reader *reader, struct json_reader *args)
     json_read_opt_i64(args, "together", &together);
     AUTO_JSON json_t *each = json_object();
     AUTO_JSON json_t *runs = json_array();
+    AUTO_CHECKPOINT_DIRS struct checkpoint_dirs dirs =
+        checkpoint_dirs_find(reader->home);
+    int64_t total = 0;
     for (struct str word; db_ok(&reader->db) && str_split_next(&rest, ',', &word);) {
         AUTO_FREE char *text = mem_strndup(word.ptr, word.len);
         AUTO_REF struct ref ref = ref_find(reader, text);
         json_push(runs, json_integer((json_int_t)ref.run));
+        int64_t bytes = checkpoint_bytes(reader, &dirs, &ref);
+        total += bytes;
         if (together == 0 && db_ok(&reader->db)) {
-            json_put(each, ref.run_id.hex, measure(reader, runs, false));
+            json_put(each, ref.run_id.hex,
+                     with_checkpoints(measure(reader, runs, false), bytes));
             json_array_clear(runs);
         }
     }
-    return together != 0 ? measure(reader, runs, true) : json_incref(each);
+    return together != 0 ? with_checkpoints(measure(reader, runs, true), total)
+                         : json_incref(each);
 }

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The disk use of sweeps in `ls` and `rm --dry-run`."""
+"""The disk use of sweeps in `ls`, `rm --dry-run` and `gc`."""
 
+import os
 import pathlib
+import subprocess
 
 from lab import equal, grid, main
 
@@ -37,4 +39,53 @@ def leaves_out_refused_files(lab):
     equal(lab.json("ls", "--size")[0]["size"], stored + MIB)
 
 
-main(counts_each_file_once, leaves_out_refused_files)
+def failing_sweep(lab, checkpoint, more=""):
+    """Each of its two trials saves 2 MiB, waits for a snapshot, and fails."""
+    script = ("d=$WINNOW_CHECKPOINT_DIR; head -c 2097152 /dev/urandom >$d/model.pt; "
+              "until [ $(stat -c %h $d/model.pt) -gt 1 ]; do sleep 0.1; done; exit 1")
+    text = grid(checkpoint, 1, 2, script, more).replace("grace: 1s", f"checkpoint: {checkpoint}")
+    lab.winnow("run", lab.write("s.yaml", text), "-q", "--http", "none", status=None)
+    return sorted(pathlib.Path(lab.home).glob(
+        "checkpoints/*" if checkpoint == "auto" else "agent/checkpoints/*"))
+
+
+def du(directory):
+    out = subprocess.check_output(["du", "-cB1", "-s", *directory.iterdir()], text=True)
+    return int(out.split()[-2])
+
+
+def counts_checkpoints(lab):
+    [local], [shared] = failing_sweep(lab, "local"), failing_sweep(lab, "auto")
+    data = pathlib.Path(lab.write("data/rows", "x" * MIB))
+    (shared / "0.files/linked").symlink_to(data.parent)
+    expected = [du(shared), du(local)]
+    assert all(4 * MIB <= size < 5 * MIB for size in expected), expected
+    os.link(data, shared / "0.files/rows")  # as in a working copy
+
+    def listed(*more):
+        return [sweep["checkpoint_size"] for sweep in lab.json("ls", "--size", *more)]
+
+    equal(listed(), expected)
+    assert lab.winnow("ls", "--size", "-o", "csv").out.split()[0].endswith(",size,checkpoint_size")
+    assert "checkpoints" in lab.winnow("ls").out
+    assert "would free 8" in lab.winnow("rm", "auto", "local", "--dry-run").out.splitlines()[-1]
+    _, endpoint = lab.coordinator()
+    equal(listed("--connect", endpoint), expected)
+    assert "would leave 4" in lab.winnow("rm", "auto", "--dry-run", "--connect", endpoint).out
+    equal(lab.json("gc")["kept_checkpoint_bytes"], sum(expected))
+    assert f"of local; winnow rm {local.name[:8]} deletes" in lab.winnow("gc").out
+
+    lab.winnow("rm", "local")
+    lab.winnow("rm", "auto", "--connect", endpoint)
+    assert f"{shared.name} unless another home uses it" in lab.winnow("gc").out
+    equal(lab.json("gc")["kept_checkpoint_bytes"], expected[0])
+
+
+def counts_checkpoints_of_cells(lab):
+    cells = failing_sweep(lab, "auto", "matrix: {m: [1, 2]}\n")
+    equal(len(cells), 2)
+    assert "would free 8" in lab.winnow("rm", "auto", "--dry-run").out.splitlines()[-1]
+
+
+main(counts_each_file_once, leaves_out_refused_files, counts_checkpoints,
+     counts_checkpoints_of_cells)
