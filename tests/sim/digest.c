@@ -136,6 +136,7 @@ compare_joined(struct compare *compare, const struct joined *a, const struct joi
            a->holder != NULL ? (int64_t)a->holder->key : 0,
            b->holder != NULL ? (int64_t)b->holder->key : 0);
     expect(compare, "from scratch", a->from_scratch, b->from_scratch);
+    expect(compare, "has saved", a->has_saved, b->has_saved);
     expect(compare, "stray attempts", a->strays, b->strays);
     expect(compare, "joined attempts", (int64_t)a->parts.len, (int64_t)b->parts.len);
     expect(compare, "joined results", (int64_t)a->more_len, (int64_t)b->more_len);

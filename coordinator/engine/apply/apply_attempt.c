@@ -196,13 +196,22 @@ static void drop_earlier_curve(struct trial *trial)
     trial->curve_from = 0;
 }
 
+/* Starting over is no fault of a program that was preempted before its first save.
+ * Saves outside `run.checkpoint` are not recorded, so any report may have had one. */
+static bool could_have_resumed(const struct trial *trial)
+{
+    const struct joined *joined = trial->joined;
+    return trial->last_end == END_PREEMPTED && joined_has_points(joined)
+           && (joined->has_saved || !joined->has_directory);
+}
+
 static void apply_continuation(struct attempt *attempt, enum continuation continuation)
 {
     struct trial *trial = attempt->trial;
     struct joined *joined = trial->joined;
-    attempt->discards_resume |=
-        attempt->may_continue && continuation == CONTINUATION_NONE
-        && trial->last_end == END_PREEMPTED && joined_has_points(joined);
+    attempt->discards_resume |= attempt->may_continue
+                                && continuation == CONTINUATION_NONE
+                                && could_have_resumed(trial);
     attempt->may_continue = false;
     if (continuation == CONTINUATION_SILENT) {
         return;
@@ -213,6 +222,7 @@ static void apply_continuation(struct attempt *attempt, enum continuation contin
     }
     if (joined != NULL) {
         joined_started(joined, attempt->number, trial->resumed);
+        joined->has_saved |= trial->resumed;
     }
 }
 
@@ -230,6 +240,7 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
     bool has_directory = joined != NULL && joined->has_directory;
     if (has_directory) {
         attempt->is_first_with_files = joined->holder == NULL;
+        joined->has_saved &= !attempt->fresh;
         joined->holder = attempt->agent;
         joined->is_in_home = attempt->trial->sweep->saves_in_home = started->is_in_home;
     }
@@ -359,6 +370,7 @@ static void joined_take_end(const struct attempt *attempt, const struct record *
     joined_ended(joined, attempt->number, entries_in_time(attempt, record));
     joined->steps_counted |= ended->steps_counted;
     joined->from_scratch |= ended->from_scratch;
+    joined->has_saved |= ended->advanced;
     if (ended->end == END_LOST && !ended->from_scratch) {
         joined_given_up(joined, attempt->number, ended->counts ? attempt->agent : NULL);
     }

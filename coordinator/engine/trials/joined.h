@@ -84,6 +84,7 @@ struct joined {
     bool from_scratch; /* the checkpoint is unusable until an attempt starts without */
     bool is_clean_retry; /* … because the user requested it */
     bool has_directory;  /* of `run.checkpoint` */
+    bool has_saved;      /* an attempt advanced or resumed since that was emptied */
     bool is_in_home;     /* as in the holder's rec_started */
                          /* not recorded: */
     bool has_files;      /* an attempt left some */

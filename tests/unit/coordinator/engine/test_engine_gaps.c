@@ -566,6 +566,29 @@ static void test_ignored_checkpoint(void **state)
     rig_fini(&story.rig);
 }
 
+static void test_first_save_after_starting_over(void **state)
+{
+    UNUSED(state);
+    struct story story;
+    begin(&story, BEST);
+    for (int i = 0; i < 2; i++) { /* there is nothing to resume from yet */
+        steps(&story, 0, 1, 1);
+        assert_true(preempted(&story, false)->counts);
+        start(&story, false);
+    }
+    steps(&story, 0, 4, 1);
+    const struct rec_ended *ended = preempted(&story, true);
+    assert_true(ended->advanced && !ended->counts);
+
+    for (int i = 0; i < 3; i++) { /* now there is, also after a job without a save */
+        rig_restart(&story.rig);
+        start(&story, false);
+        steps(&story, 0, 4, 1);
+        assert_true(preempted(&story, i != 1)->counts);
+    }
+    rig_fini(&story.rig);
+}
+
 static void test_clean_retry(void **state)
 {
     UNUSED(state);
@@ -612,6 +635,7 @@ int main(void)
         TEST(test_silent_attempt),
         TEST(test_steps_decide),
         TEST(test_ignored_checkpoint),
+        TEST(test_first_save_after_starting_over),
         TEST(test_clean_retry),
         TEST(test_files_in_the_home),
         TEST(test_it_fails_without_retries),
