@@ -12,7 +12,7 @@ from lab import equal, main, wait_for
 
 # Field 23 of Hello, `rules`, which is 3 for that release's agents. It follows the program's
 # version, unlike the same bytes at the start of a report that is 184 bytes long.
-OLD_AGENT = (rb"(?s)(winnow \d+\.\d+\.\d+.*\xb8\x01)\x0a", b"\\1\x03")
+OLD_AGENT = (rb"(?s)(winnow \d+\.\d+\.\d+.*\xb8\x01)[\x0a-\x7f]", b"\\1\x03")
 # An endpoint that its coordinators do not have.
 OLD_COORDINATOR = (b"WHOAMI", b"WHOAMX")
 ECHO = """flavors: {command: {run: cat, rows: json}}

@@ -41,7 +41,8 @@ def enter(lab, project):
 def start_project(lab, checkpoints, *options):
     lab.env["TOP"] = lab.folder
     lab.write("a/train.sh", COUNTS_STARTS)
-    lab.write("a/s.yaml", SWEEP + f"run: {{checkpoint: {{path: {checkpoints}}}, grace: 1s}}\n")
+    lab.write("a/s.yaml", SWEEP.replace("{x}", "{x} {checkpoint_dir}")
+              + f"run: {{checkpoint: {{path: {checkpoints}}}, grace: 1s}}\n")
     os.makedirs(os.path.join(lab.path("a"), checkpoints))
     run = lab.start("run", enter(lab, "a"), "--http", "none", *options)
     wait_for("the trial", lambda: lab.lines("pid") and lab.executing())
