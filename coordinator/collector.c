@@ -69,6 +69,7 @@ struct collector {
     void *closed_ctx;
 
     bool busy;      /* between a scan and its last entry */
+    bool has_entry; /* … and the scan is over */
     bool finishing; /* the coordinator is closing … */
     bool last_scan; /* … and a scan began after that */
     bool holding;   /* the engine is to assign nothing */
@@ -483,7 +484,8 @@ static void entry_begin(struct collector *collector)
 {
     collector->err = (struct err){ 0 };
     collector->at_end = false;
-    if (collector->at == collector->entries.len) {
+    collector->has_entry = collector->at < collector->entries.len;
+    if (!collector->has_entry) {
         entries_clear(collector);
         hold(collector, false);
         collector->busy = false;
@@ -530,6 +532,11 @@ static void on_timer(uv_timer_t *timer)
     } else if (!collector->busy && !collector->finishing) {
         scan_start(collector);
     }
+}
+
+bool collector_is_collecting(const struct collector *collector)
+{
+    return collector != NULL && collector->has_entry;
 }
 
 bool collector_finish(struct collector *collector)

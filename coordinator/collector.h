@@ -21,6 +21,9 @@ void collector_add(struct coordinator *c, const char *access);
 /* Passes ITEM_COLLECTING or ITEM_COLLECTED to the engine. */
 void collector_step(struct collector *collector, const struct item *item);
 
+/* Whether it has found results that are not stored yet. NULL allowed. */
+bool collector_is_collecting(const struct collector *collector);
+
 /* Starts the last collection; true once it is over. NULL allowed. */
 bool collector_finish(struct collector *collector);
 

@@ -211,7 +211,9 @@ void hold_respond(struct coordinator *c, struct hold *hold)
     }
     json_put_i64(response, "commands", (int64_t)c->holds.list.len);
     json_put_bool(response, "receiving", uploads_are_active(c->uploads, clock_mono()));
-    staging_put_progress(c->staging, hold, status.has_lost_agent, response);
+    /* A collected file follows the report that ends its sweep. */
+    bool expects_files = status.has_lost_agent || collector_is_collecting(c->collector);
+    staging_put_progress(c->staging, hold, expects_files, response);
     json_put_bool(response, "disk_full", c->disk != DISK_OK);
     json_put_bool(response, "unsaved", c->disk == DISK_BLOCKED);
     const struct pending pending = { .peer = hold->peer, .id = hold->request };
