@@ -10,11 +10,13 @@ add_library(hook_bytes STATIC "${CMAKE_CURRENT_BINARY_DIR}/hook_bytes.c")
 # Pure: neither base_sys nor any library that touches the world.
 add_module(agent_core engine mirror)
 target_link_libraries(agent_core PUBLIC core base)
+add_module(saves_engine saves/engine)
+target_link_libraries(saves_engine PUBLIC packages base)
 
-add_module(agent . batch files follow machine prepare process)
+add_module(agent . batch files follow machine prepare process saves)
 target_sources(agent PRIVATE helper/stale_copies.c helper/tree.c)
 set_source_files_properties(helper/tree.c PROPERTIES COMPILE_DEFINITIONS _GNU_SOURCE)
-target_link_libraries(agent PUBLIC agent_core metrics proto_wire packages http base_sys PkgConfig::uv
+target_link_libraries(agent PUBLIC agent_core saves_engine metrics proto_wire packages http base_sys PkgConfig::uv
   PRIVATE flush_bytes hook_bytes PkgConfig::zlib ${CMAKE_DL_LIBS})
 # Started by the library at run time.
 add_dependencies(agent winnow-trial)

@@ -5,9 +5,9 @@
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
-#include "agent/files/save_plan.h"
 #include "agent/helper/protocol.h"
 #include "agent/observer.h"
+#include "agent/saves/engine/classify.h"
 #include "base/sys/fsx.h"
 #include "core/output_names.h"
 #include "core/spec/results.h"

@@ -15,8 +15,9 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/files/save_plan.h"
+#include "agent/files/trial_manifest.h"
 #include "agent/host_dir.h"
+#include "agent/saves/engine/classify.h"
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/sys/clock.h"
@@ -25,6 +26,7 @@
 #include "base/sys/log.h"
 #include "base/sys/network_fs.h"
 #include "base/sys/remove_later.h"
+#include "core/work_files.h"
 #include "package/rules/entry_names.h"
 
 /* Of folders that are being removed. */
@@ -193,8 +195,8 @@ static uint64_t file_digest(const struct trial_file *file)
     if (file->content == NULL || file->size > DIGEST_FILE_BYTES_MAX
         || fsx_read_file(file->path, &text, NULL) != ERR_OK) {
         strbuf_reset(&text);
-        strbuf_addf(&text, "%llu %lld.%ld", (unsigned long long)file->size,
-                    (long long)file->modified.tv_sec, file->modified.tv_nsec);
+        strbuf_addf(&text, "%llu %lld", (unsigned long long)file->size,
+                    (long long)file->modified_ns);
     }
     return (str_hash64(str_from(file->path)) | 1) * str_hash64(strbuf_str(&text));
 }

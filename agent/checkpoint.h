@@ -13,9 +13,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* In an agent's work directory: those of `checkpoint: local`, by sweep. */
-#define CHECKPOINTS_NAME "checkpoints"
-
 struct agent;
 struct strbuf;
 struct sweep_file;

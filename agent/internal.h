@@ -215,11 +215,10 @@ void trial_inputs_check(struct trial *trial);
 /* NULL allowed. */
 void trial_inputs_destroy(struct trial_inputs *inputs);
 
-/* ---- trial_resume.c: an attempt's part in `run.checkpoint`, in the order of the
- * calls. From trial_resume_restore on, they need trial->resume. */
+/* ---- trial_resume.c: passes an attempt's events to agent/saves/, which checks their
+ * order. From trial_resume_restore on, they need trial->resume. */
 
-struct reports;
-struct save_summary;
+struct stop_sample;
 struct trial_resume;
 struct capture;
 
@@ -233,9 +232,8 @@ const char *trial_artifacts_dir(const struct trial *trial);
 void trial_resume_add_words(struct trial *trial, struct trial_words *words);
 /* False if the attempt is given up instead of reporting them. `trial` may be NULL. */
 bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points);
-struct reports trial_reports(const struct trial *trial);
-/* The result of the last poll. */
-const struct save_summary *trial_resume_last_seen(const struct trial *trial);
+/* Its reports, and its files at the last poll. Open files there count as a model. */
+struct stop_sample trial_resume_sample(const struct trial *trial);
 /* After attempt_files_settle. Blocking; any thread. */
 enum err_code trial_resume_restore(struct trial *trial, struct err *err) MUST_USE;
 /* Call about twice a second: takes snapshots of complete saves. */
@@ -244,7 +242,7 @@ void trial_resume_exited(struct trial *trial);
 /* Keeps the files for the next attempt. False: they must not be stored either. This and
  * the next two block, and run on any thread. */
 bool trial_resume_save(struct trial *trial);
-/* Corrects which files the capture may move. */
+/* Corrects which files the capture may move, and marks the cut ones. */
 void trial_resume_protect(const struct trial *trial, struct trial_manifest *manifest);
 void trial_resume_vacate(struct trial *trial);
 /* May set `restart`. */

@@ -7,8 +7,8 @@
 
 #include "agent/agent_internal.h"
 #include "agent/capture.h"
-#include "agent/files/save_archive.h"
-#include "agent/files/trial_saves.h"
+#include "agent/saves/archive.h"
+#include "agent/saves/trial_saves.h"
 #include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "core/work_files.h"

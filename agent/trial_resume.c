@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/files/trial_saves.h"
 #include "agent/helper/stale_copies.h"
+#include "agent/saves/trial_saves.h"
+#include "base/minmax.h"
 #include "base/sys/clock.h"
-#include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "base/sys/network_fs.h"
 #include "core/spec/results.h"
@@ -21,12 +21,18 @@
 /* Looking for saves takes at most this part of one CPU. */
 #define POLL_CPU_PARTS 100
 #define POLL_MS_MAX    60000
+/* Snapshots that take longer, as copies do, get at most this part of the time. */
+#define COPY_MS_MIN     500
+#define COPY_TIME_PARTS 10
 /* There, asking for a file's size makes its writer wait for the server. */
 #define NETWORK_POLL_MS 1000
 
 struct trial_resume {
     struct trial *trial;
     struct trial_saves saves; /* belongs to the thread pool while `is_polling` */
+    struct saves_event event; /* the same */
+    struct saves_progress progress;
+    unsigned notices; /* those that were reported */
     void (*on_open)(struct trial *trial);
     char *latest_path;
     char *archive; /* from another machine, until it is unpacked; NULL: none */
@@ -34,39 +40,100 @@ struct trial_resume {
     bool wants_choice;                       /* the running poll is to set … */
     struct snapshot_choice choice;           /* … this */
     uint64_t first_digest, first_top_digest; /* of the checkpoint directory */
-    bool uses_checkpoint_dir;                /* it had entries at the start */
-    bool is_fallback; /* the attempts before it could not start */
-    bool can_go_back; /* to an older snapshot, or to the start */
-    bool is_ahead;    /* its checkpoint is ahead of the trial's reports */
-    bool skips_steps; /* its printed steps show that */
-    bool has_started_over;
-    bool is_settled; /* see trial_saves_end */
 
     uv_work_t poll;
     bool is_polling;
     struct mono polled_at;
-    int64_t elapsed_ms, pause_ms;
-    uint64_t digest_at_objective; /* of the files, when it first reported that */
-    struct save_summary seen;
-    uint32_t early_saves;  /* as in step_watch */
-    char *unfinished_mark; /* until the next report */
-    double best_loss;
+    int64_t pause_ms;
+    /* As of the last poll: */
+    struct stop_sample seen;
+    uint32_t early_saves;
+    uint64_t unfinished; /* see saves_unfinished; until the next report */
 };
 
-/* To the attempt's log, and to the user. */
+/* ---- notices ---- */
+
+/* All go to the attempt's log. `run` prints the urgent ones of its own agent, and
+ * otherwise a sweep's first one with each tag. */
+static const struct {
+    const char *tag, *text; /* the text follows the trial's number */
+    bool is_urgent;
+} notices[SAVES_NOTICE_NR] = {
+    [SAVES_NOTICE_CUT] = { TAG_SAVES_CUT, "ended during a save, which is discarded, so "
+                                          "it keeps the one before" },
+    [SAVES_NOTICE_NO_SNAPSHOT] = { TAG_SAVES_UNPROTECTED,
+                                   "has no snapshot of its last save, so a crash while "
+                                   "the program overwrites a "
+                                   "checkpoint loses it; a program that writes a new "
+                                   "file and renames it is safe" },
+    [SAVES_NOTICE_UNLISTED] = { TAG_SAVES_UNPROTECTED,
+                                "has files that cannot be listed, so it may continue "
+                                "without some; they stay "
+                                "beside its checkpoint directory until it finishes" },
+    [SAVES_NOTICE_NO_LATEST] = { NULL, "has no checkpoint among its files; if it had "
+                                       "saved one, name it in "
+                                       "run.resume_from" },
+    [SAVES_NOTICE_SKIPPED_STEP] = { NULL,
+                                    "was interrupted between a save and its "
+                                    "report, so its curve may lack a step",
+                                    true },
+    [SAVES_NOTICE_WITHOUT_FILES] = { TAG_SAVES_UNUSED,
+                                     "failed each time that it was given its earlier "
+                                     "files, and starts without them",
+                                     true },
+    [SAVES_NOTICE_STARTED_OVER] = { NULL,
+                                    "did not continue from its earlier files, and "
+                                    "starts again without them; if the "
+                                    "program needs an option to resume, add it as "
+                                    "run.resume",
+                                    true },
+    [SAVES_NOTICE_LOST_BEST] = { TAG_FILES_DISCARDED,
+                                 "saved a best model after resuming although it had "
+                                 "not improved, so that file "
+                                 "may not match its value; the program's checkpoint "
+                                 "must include its best score" },
+};
+
+static char *about_trial(const struct trial *trial, const char *what)
+{
+    return mem_printf("trial %u %s", run_of_number(trial->key.trial).trial, what);
+}
+
+/* To the attempt's log, and to the user of this agent. */
 static void warn_user(struct trial *trial, const char *what)
 {
-    AUTO_FREE char *text =
-        mem_printf("trial %u %s", run_of_number(trial->key.trial).trial, what);
+    AUTO_FREE char *text = about_trial(trial, what);
     agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
     artifacts_warn(trial, str_from(text));
 }
 
-static void warn_of_skipped_step(struct trial *trial)
+static void report_notice(struct trial *trial, enum saves_notice notice)
 {
-    warn_user(
-        trial,
-        "was interrupted between a save and its report, so its curve may lack a step");
+    AUTO_FREE char *what = about_trial(trial, notices[notice].text);
+    AUTO_FREE char *text =
+        notice == SAVES_NOTICE_NO_SNAPSHOT
+            ? mem_printf("%s (%s)", what, trial->resume->saves.failure.msg)
+            : mem_strdup(what);
+    bool is_printed = notices[notice].is_urgent && trial->agent->preparer.in_place;
+    artifacts_warn(trial, str_from(text));
+    if (notices[notice].is_urgent) {
+        agent_tell(trial->agent, AGENT_NOTICE_TRIALS, text);
+    }
+    if (notices[notice].tag != NULL && !is_printed) {
+        trial_set_tag(trial, notices[notice].tag, text);
+    }
+}
+
+static void report_notices(struct trial *trial)
+{
+    struct trial_resume *self = trial->resume;
+    unsigned added = self->saves.engine.notices & ~self->notices;
+    self->notices |= added;
+    for (enum saves_notice notice = 0; notice < SAVES_NOTICE_NR; notice++) {
+        if ((added & 1u << notice) != 0) {
+            report_notice(trial, notice);
+        }
+    }
 }
 
 /* ---- the start ---- */
@@ -93,13 +160,12 @@ static void recover_run(uv_work_t *work)
 {
     struct trial *trial = container_of(work, struct trial, copy);
     struct trial_resume *self = trial->resume;
-    if (self->archive != NULL && import_archive(self, &trial->copy_err) != ERR_OK) {
+    if (trial->copy_err.code != ERR_OK
+        || (self->archive != NULL
+            && import_archive(self, &trial->copy_err) != ERR_OK)) {
         return;
     }
-    IGNORE_ERR(trial_saves_recover(&self->saves, trial->sweep->spec->run.resume_from,
-                                   &trial->copy_err),
-               "on_open reads it");
-    self->uses_checkpoint_dir = dir_has_entries(trial->checkpoint_dir);
+    IGNORE_ERR(trial_saves_open(&self->saves, &trial->copy_err), "on_open reads it");
     self->first_digest =
         checkpoint_digest(trial->checkpoint_dir, &self->first_top_digest);
 }
@@ -112,12 +178,25 @@ static bool needs_latest(const struct sweep_spec *spec)
                && command_uses(spec->run.resume, PLACEHOLDER_LATEST_CHECKPOINT));
 }
 
-static void decide_start(struct trial *trial)
+static struct saves_config config_of(const struct trial *trial)
 {
-    const struct trial_saves *saves = &trial->resume->saves;
-    bool lacks_latest = needs_latest(trial->sweep->spec) && saves->latest == NULL;
-    trial->resumed =
-        trial->resume->uses_checkpoint_dir || (saves->has_checkpoint && !lacks_latest);
+    const struct sweep_spec *spec = trial->sweep->spec;
+    return (struct saves_config){ .pattern = spec->run.resume_from,
+                                  .needs_latest = needs_latest(spec),
+                                  .checks_steps = spec->rules >= 10,
+                                  .has_objective = !spec->no_objective,
+                                  .keeps_best = objective_keeps_best(&spec->objective),
+                                  .gap_step = trial->start.gap_step };
+}
+
+static void recover_done(uv_work_t *work, int status)
+{
+    UNUSED(status);
+    struct trial *trial = trial_work_done(work);
+    if (trial == NULL) {
+        return;
+    }
+    trial->resumed = trial->resume->saves.engine.start.is_resumed;
     if (trial->resume->is_imported) {
         artifacts_warn(trial,
                        STR_LIT("downloaded the last save that another agent had sent"));
@@ -127,34 +206,8 @@ static void decide_start(struct trial *trial)
                   "continues in another directory than its checkpoint names, so the "
                   "program may not find its earlier files");
     }
-    if (saves->was_cut) {
-        artifacts_warn(
-            trial, STR_LIT("the last attempt ended during a save, which is discarded"));
-    }
-    if (saves->has_checkpoint && lacks_latest) {
-        artifacts_warn(trial, STR_LIT("found no checkpoint among the trial's files; if "
-                                      "it had saved one, name it in run.resume_from"));
-    }
-    if (trial->resumed && saves->was_unfinished && saves->skips_steps) {
-        warn_of_skipped_step(trial); /* it has gone back as far as it may */
-    }
-    trial->resume->is_fallback = saves->failures > 0;
-    trial->resume->can_go_back =
-        trial->resumed && saves->can_go_back && trial->sweep->spec->rules >= 10;
-    if (saves->failures > 1 && !trial->resumed) {
-        warn_user(trial, "failed each time that it was given its earlier files, "
-                         "and starts without them");
-    }
-}
-
-static void recover_done(uv_work_t *work, int status)
-{
-    UNUSED(status);
-    struct trial *trial = trial_work_done(work);
-    if (trial != NULL) {
-        decide_start(trial);
-        trial->resume->on_open(trial);
-    }
+    report_notices(trial);
+    trial->resume->on_open(trial);
 }
 
 static void start_recovery(struct trial *trial)
@@ -170,12 +223,9 @@ on_downloaded(struct trial *trial, const char *archive, const struct err *err)
 {
     trial->resume->archive = mem_strdup(archive);
     save_download_destroy(mem_take(&trial->download));
-    if (archive != NULL) {
-        start_recovery(trial);
-        return;
-    }
     AUTO_FREE char *dir = download_dir(trial->resume);
-    IGNORE_ERR(fsx_remove_tree(dir, NULL), "the next agent removes it");
+    IGNORE_ERR(archive == NULL && fsx_remove_tree(dir, NULL),
+               "the next agent removes it");
     if (err->code == ERR_FULL) {
         trial->copy_err = *err;
     } else if (err->code != ERR_OK) {
@@ -183,7 +233,7 @@ on_downloaded(struct trial *trial, const char *archive, const struct err *err)
             "starts over, because its stored checkpoint cannot be read: %s", err->msg);
         warn_user(trial, text);
     }
-    trial->resume->on_open(trial);
+    start_recovery(trial);
 }
 
 void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
@@ -200,24 +250,23 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     trial->checkpoint_dir = checkpoint.dir;
     trial->is_in_home = checkpoint.is_in_home;
     trial->resume = mem_alloc(sizeof *trial->resume);
-    *trial->resume =
-        (struct trial_resume){ .trial = trial, .on_open = done, .best_loss = INFINITY };
-    trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt);
-    trial->resume->saves.has_earlier_reports = trial->start.gap_step > 0;
+    *trial->resume = (struct trial_resume){ .trial = trial,
+                                            .on_open = done,
+                                            .progress.best_loss = INFINITY };
+    trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt,
+                     config_of(trial));
     if (trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO && !checkpoint.is_in_home
         && trial->agent->observer == NULL) {
         trial->upload = save_upload_create(trial);
     }
-    if (checkpoint.is_used) {
-        start_recovery(trial);
-        return;
+    if (!checkpoint.is_used) {
+        checkpoint_save_state(checkpoint.dir, NULL);
     }
-    checkpoint_save_state(checkpoint.dir, NULL);
-    if (trial->start.may_download && !checkpoint.is_rejected) {
+    if (!checkpoint.is_used && trial->start.may_download && !checkpoint.is_rejected) {
         AUTO_FREE char *dir = download_dir(trial->resume);
         save_download_start(trial, dir, on_downloaded);
     } else {
-        done(trial);
+        start_recovery(trial);
     }
 }
 
@@ -226,7 +275,7 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
 bool trial_resume_keeps_curve(const struct trial *trial)
 {
     return trial->resumed
-           || (trial->resume != NULL && trial->resume->is_fallback
+           || (trial->resume != NULL && trial->resume->saves.engine.start.is_fallback
                && trial->sweep->spec->rules < 10);
 }
 
@@ -242,31 +291,31 @@ const char *trial_artifacts_dir(const struct trial *trial)
 {
     /* An observer looks for them in the scratch directory. */
     return trial->resume != NULL && trial->agent->observer == NULL
-               ? trial->resume->saves.artifacts_dir
+               ? trial->resume->saves.dir.roots[PLACE_ARTIFACTS]
                : trial->scratch->artifacts_dir;
 }
 
 void trial_resume_add_words(struct trial *trial, struct trial_words *words)
 {
     struct trial_resume *self = trial->resume;
-    if (self == NULL || !trial->resumed) {
+    if (self == NULL) {
         return;
     }
+    const struct saves_start *start = &self->saves.engine.start;
     const char *const roots[PLACE_NR] = { [PLACE_ARTIFACTS] = words->artifacts_dir,
                                           [PLACE_PROJECT] = words->project_root,
                                           [PLACE_CHECKPOINT] = words->checkpoint_dir };
-    if (self->saves.latest != NULL) {
-        self->latest_path =
-            fsx_path_join(roots[self->saves.latest_place], self->saves.latest);
+    if (start->latest != NULL) {
+        self->latest_path = fsx_path_join(roots[start->latest_place], start->latest);
     }
-    if (self->latest_path != NULL && needs_latest(words->spec)) {
+    if (start->latest != NULL && needs_latest(words->spec)) {
         AUTO_FREE char *line =
-            mem_printf("resuming from '%s'", show_path(self->saves.latest).text);
+            mem_printf("resuming from '%s'", show_path(start->latest).text);
         artifacts_warn(trial, str_from(line));
     }
-    words->resume = self->uses_checkpoint_dir;
+    words->resume = start->uses_checkpoint_dir;
     words->latest_checkpoint = self->latest_path;
-    words->adds_resume_args = self->latest_path != NULL || !needs_latest(words->spec);
+    words->adds_resume_args = start->adds_resume_args;
 }
 
 static char *marker_link(const struct trial *trial)
@@ -278,42 +327,55 @@ static char *marker_link(const struct trial *trial)
 enum err_code trial_resume_restore(struct trial *trial, struct err *err)
 {
     struct trial_resume *self = trial->resume;
-    enum err_code code = trial_saves_begin(&self->saves, trial->resumed, err);
+    enum err_code code = trial_saves_begin(&self->saves, err);
     AUTO_FREE char *link = marker_link(trial);
-    IGNORE_ERR(trial->project != NULL && symlink(self->saves.marker, link) != 0,
+    IGNORE_ERR(trial->project != NULL && symlink(self->saves.own_marker, link) != 0,
                "after a kill, the copy keeps its links until the trial resumes");
-    self->seen = self->saves.watch.seen;
-    self->digest_at_objective = self->seen.digest;
+    self->seen.digest = self->saves.engine.watch.seen.digest;
     self->polled_at = clock_mono();
     return code;
 }
 
 /* ---- while the program runs ---- */
 
-struct reports trial_reports(const struct trial *trial)
+struct stop_sample trial_resume_sample(const struct trial *trial)
 {
-    return (struct reports){ trial->reports, trial->step_ms };
+    struct stop_sample sample = trial->resume != NULL
+                                    ? trial->resume->seen
+                                    : (struct stop_sample){ .digest = 0 };
+    sample.reports = (struct reports){ trial->reports, trial->step_ms };
+    return sample;
+}
+
+/* For the thread pool, with what the loop's thread has seen. */
+static struct saves_event event_of(const struct trial *trial,
+                                   enum saves_event_kind kind)
+{
+    struct saves_event event = { kind, .progress = trial->resume->progress };
+    event.progress.reports = trial_resume_sample(trial).reports;
+    event.progress.was_told_to_stop = trial->told;
+    return event;
 }
 
 static int64_t thread_cpu_ns(void)
 {
     struct timespec now = { 0 };
     IGNORE_ERR(clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now), "the clock is there");
-    return now.tv_sec * MS_PER_S * NS_PER_MS + now.tv_nsec;
+    return timespec_ns(now);
 }
 
 static void poll_run(uv_work_t *work)
 {
     struct trial_resume *self = container_of(work, struct trial_resume, poll);
-    trial_saves_confirm(&self->saves);
     int64_t before_ns = thread_cpu_ns();
-    trial_saves_poll(&self->saves, self->elapsed_ms);
-    self->pause_ms = (thread_cpu_ns() - before_ns) * POLL_CPU_PARTS / NS_PER_MS;
-    self->pause_ms = self->pause_ms < POLL_MS_MAX ? self->pause_ms : POLL_MS_MAX;
-    if (self->wants_choice) {
-        self->choice = trial_saves_choose(&self->saves, true);
+    bool is_own = trial_saves_step(&self->saves, self->event);
+    int64_t cpu_ms = (thread_cpu_ns() - before_ns) * POLL_CPU_PARTS / NS_PER_MS;
+    int64_t copy_ms = (self->saves.copy_ms - COPY_MS_MIN) * COPY_TIME_PARTS;
+    self->pause_ms = min_i64(max_i64(cpu_ms, copy_ms), POLL_MS_MAX);
+    self->pause_ms += network_fs_of(self->saves.dir.path) != NULL ? NETWORK_POLL_MS : 0;
+    if (self->wants_choice && is_own) {
+        self->choice = trial_saves_choose(&self->saves);
     }
-    self->pause_ms += network_fs_of(self->saves.dir) != NULL ? NETWORK_POLL_MS : 0;
 }
 
 static void poll_done(uv_work_t *work, int status)
@@ -321,13 +383,16 @@ static void poll_done(uv_work_t *work, int status)
     UNUSED(status);
     struct trial_resume *self = container_of(work, struct trial_resume, poll);
     struct trial *trial = self->trial;
+    const struct saves *engine = &self->saves.engine;
     self->is_polling = false;
-    self->seen = self->saves.watch.seen;
-    self->early_saves = self->saves.step.early_saves;
-    mem_free(self->unfinished_mark);
-    self->unfinished_mark = trial_saves_unfinished_mark(&self->saves);
-    self->digest_at_objective =
-        trial->has_objective ? self->digest_at_objective : self->seen.digest;
+    self->seen =
+        (struct stop_sample){ { engine->watch.open.bytes, engine->watch.is_writing },
+                              .digest = engine->watch.seen.digest };
+    self->early_saves = engine->step.early_saves;
+    self->unfinished = saves_unfinished(engine);
+    if (!trial->abandoned) {
+        report_notices(trial);
+    }
     if (self->wants_choice && !trial->gone && !trial->abandoned) {
         save_upload_start(trial->upload, self->choice);
         self->choice.dir = NULL;
@@ -340,39 +405,33 @@ static void poll_done(uv_work_t *work, int status)
 static bool has_started_over(const struct trial *trial)
 {
     const char *metric = trial->sweep->spec->objective.metric;
-    return trial->resumed && !trial->resume->uses_checkpoint_dir && metric != NULL
-           && metric_names_started_over(trial->names, metric);
+    return trial->resumed && !trial->resume->saves.engine.start.uses_checkpoint_dir
+           && metric != NULL && metric_names_started_over(trial->names, metric);
 }
 
-/* A program that saves before it evaluates never repeats an interrupted evaluation. */
 static void judge_first_report(struct trial *trial, const struct agent_point *point)
 {
     struct trial_resume *self = trial->resume;
     const struct first_report report = { .step = point->step,
-                                         .gap_step = trial->start.gap_step,
                                          .has_step = !metric_names_counted(trial->names,
                                                                            point->name),
-                                         .was_unfinished = self->saves.was_unfinished,
                                          .early_saves = self->early_saves };
-    if (!trial->resumed || trial->sweep->spec->rules < 10
-        || !first_report_skips_a_step(report)) {
-        return;
+    if (saves_judge_first_report(&self->saves.engine, report, &self->progress)) {
+        report_notice(trial, SAVES_NOTICE_SKIPPED_STEP);
     }
-    self->skips_steps = first_report_is_comparable(report);
-    self->is_ahead = self->can_go_back;
-    if (self->is_ahead) {
+    if (self->progress.is_ahead) {
         helper_attempt_kill(&trial->process);
-    } else if (!self->skips_steps
-               && objective_keeps_best(&trial->sweep->spec->objective)) {
-        warn_of_skipped_step(trial);
     }
 }
 
 /* Before the report is passed on, since a crash may follow. */
 static void mark_report(struct trial_resume *self)
 {
-    AUTO_FREE char *path = mem_take(&self->unfinished_mark);
-    IGNORE_ERR(path != NULL && truncate(path, 1) != 0, "then its step is over");
+    if (self->unfinished > 0) {
+        AUTO_FREE char *path = saves_dir_unfinished(&self->saves.dir, self->unfinished);
+        IGNORE_ERR(truncate(path, 1), "then its step is over");
+        self->unfinished = 0;
+    }
 }
 
 bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *points)
@@ -383,7 +442,7 @@ bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *poin
     }
     const struct objective *objective = &trial->sweep->spec->objective;
     bool is_first = !trial->has_objective;
-    for (size_t i = 0; i < points->len && !self->is_ahead; i++) {
+    for (size_t i = 0; i < points->len && !self->progress.is_ahead; i++) {
         const struct agent_point *point = &points->points[i];
         if (strcmp(point->name, text_or(objective->metric, "")) != 0) {
             continue;
@@ -393,22 +452,12 @@ bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *poin
         }
         is_first = false;
         mark_report(self);
-        if (!self->is_ahead && objective_keeps_best(objective)) {
-            self->best_loss =
-                fmin(self->best_loss, objective_loss(objective, point->value));
+        if (!self->progress.is_ahead && objective_keeps_best(objective)) {
+            self->progress.best_loss =
+                fmin(self->progress.best_loss, objective_loss(objective, point->value));
         }
     }
-    return !self->is_ahead;
-}
-
-/* What the loop's thread has seen; never during a poll. */
-static void pass_reports(struct trial *trial)
-{
-    struct trial_resume *self = trial->resume;
-    self->saves.has_trained |= trial->has_objective;
-    self->saves.reports = trial_reports(trial);
-    self->saves.best_loss = self->best_loss;
-    self->saves.skips_steps |= self->skips_steps;
+    return !self->progress.is_ahead;
 }
 
 static void poll_trial(struct trial *trial)
@@ -421,12 +470,12 @@ static void poll_trial(struct trial *trial)
         || mono_diff_ms(clock_mono(), self->polled_at) < self->pause_ms) {
         return;
     }
-    self->elapsed_ms = mono_diff_ms(clock_mono(), self->polled_at);
+    self->event = event_of(trial, SAVES_POLLED);
+    self->event.elapsed_ms = mono_diff_ms(clock_mono(), self->polled_at);
     self->polled_at = clock_mono();
-    pass_reports(trial);
     if (trial->upload != NULL) {
-        self->saves.in_use = save_upload_snapshot(trial->upload);
-        self->wants_choice = save_upload_is_due(trial->upload, self->elapsed_ms);
+        self->event.in_use = save_upload_snapshot(trial->upload);
+        self->wants_choice = save_upload_is_due(trial->upload, self->event.elapsed_ms);
     }
     self->is_polling = true;
     trial->takings++;
@@ -448,12 +497,6 @@ void trial_resume_poll(struct agent *agent)
     }
 }
 
-const struct save_summary *trial_resume_last_seen(const struct trial *trial)
-{
-    static const struct save_summary nothing = { .digest = 0 };
-    return trial->resume != NULL ? &trial->resume->seen : &nothing;
-}
-
 /* ---- the end ---- */
 
 static enum saves_end end_of(const struct trial *trial)
@@ -464,60 +507,45 @@ static enum saves_end end_of(const struct trial *trial)
                            || end->signal == SIGTERM || trial->gpus.out_of_memory
                            || trial->no_space || trial->spoiled
                            || trial->restart != NULL;
-    if (trial->resume->has_started_over) {
-        return SAVES_DISCARDED;
-    }
-    if (trial->resume->is_ahead) {
-        return SAVES_AHEAD;
-    }
     if (has_other_cause) {
         return trial->is_paused && end->term_sent && !end->kill_sent && !end->signalled
                    ? SAVES_PAUSED
                    : SAVES_KILLED;
     }
-    return end->exit_code == 0 ? SAVES_EXITED : SAVES_FAILED;
+    return end->exit_code == 0 ? SAVES_SUCCEEDED : SAVES_FAILED;
 }
 
 void trial_resume_exited(struct trial *trial)
 {
     struct trial_resume *self = trial->resume;
-    self->has_started_over = has_started_over(trial);
-    self->saves.in_use = 0;
-    pass_reports(trial);
-    /* It had no step left, so the last one's report may be the missing one. */
-    bool had_no_step =
-        !trial->has_objective && !trial->told && end_of(trial) == SAVES_EXITED;
-    self->saves.skips_steps |=
-        had_no_step && self->saves.has_earlier_reports && self->saves.was_unfinished;
-    self->is_ahead |= had_no_step && self->can_go_back
-                      && (self->saves.has_earlier_reports
-                          || (self->saves.was_unfinished && self->early_saves == 0
-                              && !trial->sweep->spec->no_objective));
+    self->progress.has_started_over = has_started_over(trial);
+    self->event = event_of(trial, SAVES_EXITED);
+    self->event.end = end_of(trial);
 }
 
 bool trial_resume_save(struct trial *trial)
 {
     struct trial_resume *self = trial->resume;
-    struct trial_saves *saves = &self->saves;
     uint64_t top_digest = 0;
-    if (!trial_saves_are_own(
-            saves)) { /* a later attempt has them, or a cleaner was here */
-        return trial->project == NULL;
-    }
     uint64_t digest = checkpoint_digest(trial->checkpoint_dir, &top_digest);
-    saves->has_trained |= top_digest != self->first_top_digest;
-    self->is_settled = trial_saves_end(saves, end_of(trial));
+    self->event.has_new_state = top_digest != self->first_top_digest;
+    if (!trial_saves_step(&self->saves, self->event)) {
+        return trial->project
+               == NULL; /* a later attempt has them, or a cleaner was here */
+    }
     trial->has_saved =
-        digest != 0 ? digest != self->first_digest
-                    : saves->watch.seen.models != saves->first_models
-                          || (saves->has_trained
-                              && saves->watch.seen.digest != self->digest_at_objective);
-    return end_of(trial) < SAVES_AHEAD;
+        digest != 0 ? digest != self->first_digest : self->saves.engine.has_saved;
+    return self->saves.engine.restart < SAVES_RESTART_AHEAD;
+}
+
+static bool is_settled(const struct trial *trial)
+{
+    return trial->resume->saves.engine.phase == SAVES_SETTLED;
 }
 
 void trial_resume_capture_save(struct trial *trial, struct capture *capture)
 {
-    struct snapshot_choice choice = trial_saves_choose(&trial->resume->saves, false);
+    struct snapshot_choice choice = trial_saves_choose(&trial->resume->saves);
     save_upload_capture(trial->upload, &choice, capture);
     mem_free(choice.dir);
 }
@@ -527,13 +555,18 @@ void trial_resume_protect(const struct trial *trial, struct trial_manifest *mani
     trial_saves_discount_links(&trial->resume->saves, manifest);
     for (size_t i = 0; i < manifest->files.len; i++) {
         struct trial_file *file = manifest->files.ptr[i];
-        file->is_temporary &= trial->resume->is_settled;
+        file->is_temporary &= is_settled(trial);
         /* An earlier attempt's file does not replace one that this attempt has logged.
          */
-        if (file->place == PLACE_ARTIFACTS && trial->resumed
-            && timespec_is_before(file->modified, trial->since)
+        if (file->place == PLACE_ARTIFACTS
+            && trial->resume->saves.engine.start.snapshot > 0
+            && file->modified_ns < timespec_ns(trial->since)
             && run_files_find(trial->files, trial->run_id.hex, file->name) != NULL) {
             file->change = FILE_REMOVED;
+        }
+        if (file->is_open && trial_file_is_model(file)) {
+            AUTO_FREE char *name = file->name;
+            file->name = mem_printf("%s" CUT_SUFFIX, name);
         }
     }
 }
@@ -542,49 +575,24 @@ void trial_resume_vacate(struct trial *trial)
 {
     AUTO_FREE char *link = marker_link(trial);
     unlink(link);
-    if (trial->resume->is_settled && trial->project != NULL) {
+    if (is_settled(trial) && trial->project != NULL) {
         work_copy_return(trial->project);
     }
 }
 
-static void warn_of_lost_best(struct trial *trial)
-{
-    AUTO_FREE char *text = mem_printf(
-        "after resuming, trial %u saved a best model although it had not improved, so "
-        "that file may not match its value; the program's checkpoint must include its "
-        "best score",
-        run_of_number(trial->key.trial).trial);
-    trial_log_note(trial, text);
-    trial_set_tag(trial, TAG_FILES_DISCARDED, text);
-}
-
 void trial_resume_report(struct trial *trial)
 {
-    const struct trial_resume *self = trial->resume;
-    if (self->saves.was_cut) {
-        artifacts_warn(trial,
-                       STR_LIT("the attempt ended during a save, which is discarded"));
-    }
-    if (!self->saves.was_cut && end_of(trial) < SAVES_FAILED
-        && trial_saves_lost_best(&self->saves)) {
-        warn_of_lost_best(trial);
-    }
-    if (!self->is_settled || trial->restart != NULL) {
-        return;
-    }
-    if (self->has_started_over) {
-        warn_user(
-            trial,
-            "did not continue from its earlier files, and starts again without them; "
-            "if the program needs an option to resume, add it as run.resume");
-        trial->restart =
-            mem_strdup("its steps started over, so its earlier files are discarded");
-    } else if (end_of(trial) == SAVES_AHEAD) {
-        trial->restart = mem_strdup(
-            "its checkpoint may be ahead of its reports, so it goes back one save");
-    } else if (end_of(trial) == SAVES_FAILED && self->saves.failures > 0) {
-        trial->restart =
-            mem_strdup("it failed before it had continued from its earlier files");
+    static const char *const causes[] = {
+        [SAVES_RESTART_FALLBACK] =
+            "it failed before it had continued from its earlier files",
+        [SAVES_RESTART_AHEAD] =
+            "its checkpoint may be ahead of its reports, so it goes back one save",
+        [SAVES_RESTART_STARTED_OVER] =
+            "its steps started over, so its earlier files are discarded",
+    };
+    report_notices(trial);
+    if (is_settled(trial) && trial->restart == NULL) {
+        trial->restart = mem_strdup(causes[trial->resume->saves.engine.restart]);
     }
 }
 
@@ -595,7 +603,6 @@ void trial_resume_destroy(struct trial_resume *self)
         mem_free(self->latest_path);
         mem_free(self->archive);
         mem_free(self->choice.dir);
-        mem_free(self->unfinished_mark);
         mem_free(self);
     }
 }

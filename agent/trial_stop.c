@@ -6,17 +6,15 @@
 #include <unistd.h>
 
 #include "agent/agent_internal.h"
-#include "agent/files/save_plan.h"
 #include "agent/helper/tree.h"
-#include "base/minmax.h"
+#include "agent/saves/engine/timing.h"
 #include "base/sys/clock.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "core/spec/save_signals.h"
 #include "core/work_files.h"
 
-#define SAMPLE_MS    20
-#define QUIET_MS_MIN 50
+#define SAMPLE_MS 20
 
 #define SIGNAL_NUMBER(name) name,
 static const int save_signals[] = { 0, SAVE_SIGNALS(SIGNAL_NUMBER) };
@@ -25,12 +23,8 @@ struct trial_stop {
     struct trial *trial;
     struct agent_fx_term term;
     struct mono deadline, sampled_at;
-    struct pause_watch watch;
-    uint64_t reports;  /* of the trial, at the request */
-    bool expects_save; /* the request came shortly after a report */
+    struct stop_watch watch;
     bool is_over;
-    bool awaits_save; /* the program has got `run.save_signal` */
-    uint64_t digest;  /* of its files then */
 
     uv_work_t work;
     bool is_sampling;
@@ -72,21 +66,7 @@ static void sample_run(uv_work_t *work)
     }
 }
 
-/* ---- deciding ---- */
-
-static int64_t quiet_ms(const struct trial_stop *self)
-{
-    if (self->awaits_save && !self->watch.has_saved) {
-        return self->term.grace_ms;
-    }
-    if (!self->expects_save && !self->watch.has_saved) {
-        return 0;
-    }
-    /* Otherwise a program that mostly saves would run to its end. */
-    bool has_moved_on = self->trial->reports > self->reports + 1;
-    return max_i64(QUIET_MS_MIN,
-                   has_moved_on ? 0 : save_delay_ms(trial_reports(self->trial)));
-}
+/* ---- stopping ---- */
 
 static void terminate(struct trial *trial, int64_t grace_ms)
 {
@@ -109,32 +89,22 @@ static void warn_of_cut_save(struct trial *trial)
 static void judge_sample(struct trial_stop *self)
 {
     struct trial *trial = self->trial;
-    const struct save_summary *seen = trial_resume_last_seen(trial);
     struct mono now = clock_mono();
-    if (self->has_tasks && seen->is_writing) {
-        self->open = (struct open_files){ seen->open_bytes, true };
-    }
-    bool is_saving =
-        pause_watch_step(&self->watch, self->open, mono_diff_ms(now, self->sampled_at));
+    struct stop_sample sample = trial_resume_sample(trial);
+    sample.open = self->has_tasks && sample.open.has_model ? sample.open : self->open;
+    sample.elapsed_ms = mono_diff_ms(now, self->sampled_at);
+    sample.is_overdue = !mono_before(now, self->deadline);
     self->sampled_at = now;
-    self->watch.has_saved |= self->awaits_save && seen->digest != self->digest;
-    bool is_overdue = !mono_before(now, self->deadline);
-    if (!is_overdue && (is_saving || self->watch.paused_ms < quiet_ms(self))) {
-        return;
-    }
-    int signal = is_overdue || self->awaits_save
-                     ? 0
-                     : save_signals[trial->sweep->spec->run.save_signal];
-    if (signal != 0 && tree_signal_handlers(&self->tree, signal)) {
-        self->awaits_save = true;
-        self->digest = seen->digest;
-        self->watch = (struct pause_watch){ .bytes = self->watch.bytes };
+    enum stop_action action = stop_watch_step(&self->watch, sample);
+    int signal = save_signals[trial->sweep->spec->run.save_signal];
+    if (action == STOP_WAITS
+        || (action == STOP_SIGNALS && tree_signal_handlers(&self->tree, signal))) {
         return;
     }
     self->is_over = true;
-    trial->is_paused = !is_saving;
+    trial->is_paused = action != STOP_CUTS_SAVE;
     terminate(trial, self->term.grace_ms);
-    if (is_saving) {
+    if (action == STOP_CUTS_SAVE) {
         warn_of_cut_save(trial);
     }
 }
@@ -199,11 +169,14 @@ void trial_stop_begin(struct trial *trial, struct agent_fx_term term)
     self->sampled_at = clock_mono();
     self->deadline = mono_add_ms(self->sampled_at, term.save_ms);
     self->subreaper = trial->gpus.subreaper;
-    self->reports = trial->reports;
-    self->expects_save = term.follows_report
-                         || (trial->resume != NULL && trial->has_objective
-                             && mono_diff_ms(self->sampled_at, trial->reported_at)
-                                    < save_delay_ms(trial_reports(trial)));
+    struct reports reports = trial_resume_sample(trial).reports;
+    bool follows_report =
+        trial->resume != NULL && trial->has_objective
+        && mono_diff_ms(self->sampled_at, trial->reported_at) < save_delay_ms(reports);
+    self->watch =
+        (struct stop_watch){ term.grace_ms, reports.count,
+                             term.follows_report || follows_report,
+                             .has_signal = trial->sweep->spec->run.save_signal != 0 };
     trial->stop = self;
     uv_timer_start(&trial->agent->stop_timer, on_timer, 0, 0);
 }

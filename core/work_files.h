@@ -35,6 +35,12 @@ static inline bool artifact_is_work_file(const char *path)
            || text_has_head(path, CHECKPOINT_FILES_DIR, '/');
 }
 
+/* In a home or an agent's directory: a directory SWEEP_ID for each sweep's checkpoints.
+ */
+#define CHECKPOINTS_NAME "checkpoints"
+/* After the name of a stored model that its program had not finished writing. */
+#define CUT_SUFFIX ".cut"
+
 /* Until they are stored, an attempt's files of this size or more are staged in
  * STAGING_DIR/RUN_ID-ATTEMPT/, in the home if that is on their file system. */
 #define STAGED_BYTES_MIN (1 << 20)
@@ -60,6 +66,11 @@ static inline bool artifact_is_work_file(const char *path)
 /* The same, ending in a command to which a client adds its --home or --connect. */
 #define TAG_FILES_REUSABLE "winnow.files.reusable"
 #define WARNING_REUSABLE   "reusable_files"
+/* The same for `run.checkpoint`: no snapshot, a discarded save, a start from scratch.
+ */
+#define TAG_SAVES_UNPROTECTED "winnow.checkpoint.unprotected"
+#define TAG_SAVES_CUT         "winnow.checkpoint.cut"
+#define TAG_SAVES_UNUSED      "winnow.checkpoint.unused"
 /* A warning in a tag of the sweep: an agent of an earlier release keeps no files. */
 #define TAG_FILES_OUTDATED_AGENT "winnow.files.outdated_agent"
 

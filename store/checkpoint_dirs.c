@@ -5,6 +5,7 @@
 #include "base/map.h"
 #include "base/sys/fsx.h"
 #include "base/sys/walk.h"
+#include "core/work_files.h"
 
 char *home_agent_dir(const char *home, unsigned number)
 {

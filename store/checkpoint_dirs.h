@@ -6,9 +6,6 @@
 
 #include "base/base.h"
 
-/* As in agent/checkpoint.h; the compiler rejects a difference. */
-#define CHECKPOINTS_NAME "checkpoints"
-
 /* HOME/agent for 1, then HOME/agent-2, …; owned. */
 char *home_agent_dir(const char *home, unsigned number) MUST_USE;
 bool home_agent_dir_is_past_last(const char *home, unsigned number);

@@ -193,6 +193,7 @@ void ancestors_list_changes(const struct ancestors *ancestors,
                                                          .is_temporary = true });
             }
         }
+        manifest_note_error(manifest, entries.error, level->dir);
     }
 }
 

@@ -124,13 +124,16 @@ static void add_found(struct trial_manifest *manifest,
     }
     file->has_other_names = status.st_nlink > 1;
     file->size = file->content != NULL ? (uint64_t)status.st_size : 0;
-    file->modified = status.st_mtim;
+    file->inode = status.st_ino;
+    file->modified_ns = timespec_ns(status.st_mtim);
 }
 
-int trial_file_compare_times(const struct trial_file *a, const struct trial_file *b)
+void manifest_note_error(struct trial_manifest *manifest, int error, const char *path)
 {
-    return timespec_is_before(b->modified, a->modified)
-           - timespec_is_before(a->modified, b->modified);
+    if (error != 0 && error != ENOENT && error != ENOTDIR
+        && manifest->err.code == ERR_OK) {
+        err_set_errno(&manifest->err, error, "cannot read '%s'", path);
+    }
 }
 
 int trial_file_open(const struct trial_file *file)
@@ -209,7 +212,14 @@ void manifest_add_tree(struct trial_manifest *manifest, struct file_search searc
 void manifest_add_entry(struct trial_manifest *manifest, struct file_search search)
 {
     struct stat status = { 0 };
-    search.change = lstat(search.dir, &status) == 0 ? search.change : FILE_REMOVED;
+    if (lstat(search.dir, &status) != 0) {
+        int error = errno;
+        manifest_note_error(manifest, error, search.dir);
+        if (error != ENOENT && error != ENOTDIR) {
+            return;
+        }
+        search.change = FILE_REMOVED;
+    }
     if (!S_ISDIR(status.st_mode)) {
         add_found(manifest, &search, search.dir, search.name, status);
     } else if (is_entered(manifest, &search, search.dir, search.name)) {

@@ -10,50 +10,14 @@
 #include <sys/types.h>
 #include <time.h>
 
-#include "base/base.h"
-
-enum file_place {
-    PLACE_ARTIFACTS, /* $WINNOW_ARTIFACTS, or a directory that the program logs */
-    PLACE_PROJECT,   /* a working copy and its parents, or the user's directory */
-    PLACE_CHECKPOINT,
-    PLACE_OUTSIDE, /* what trials share, as far as the preloaded library saw it */
-    PLACE_NR
-};
-
-enum file_change {
-    FILE_CREATED,
-    FILE_REPLACED,
-    FILE_UPDATED, /* in place, so possibly by someone else, or only opened for that */
-    FILE_REMOVED,
-    FILE_UNCHANGED /* it belongs to a model that the attempt has written */
-};
-
-struct trial_file {
-    enum file_place place;
-    enum file_change change;
-    char *path; /* absolute */
-    /* From the top of its place, with "../" for a copy's parents. For PLACE_OUTSIDE,
-     * the absolute path by which the program reached it. */
-    char *name;
-    const char *root; /* the directory that reading it must not leave */
-    char *content; /* below `root`: this file, or the one it links to; NULL: neither */
-    char *link;    /* the target of any other link; relative if it is below `root` */
-    bool is_link, leaves_root, is_directory;
-    bool is_open;      /* see WRITES_OPEN_MODE */
-    bool is_temporary; /* the agent will remove it, so it may be moved */
-    bool is_in_cache;
-    bool existed; /* for PLACE_OUTSIDE: before the attempt first changed it */
-    bool has_other_names;
-    uint64_t size;
-    struct timespec modified;
-};
+#include "agent/engine/trial_file.h"
 
 /* Starts zeroed, apart from the first three fields. */
 struct trial_manifest {
     const char *workdir;        /* `project.workdir`; borrowed; may be NULL */
     VEC(const char *) patterns; /* of `artifacts`, which start there; borrowed */
     bool lists_directories;
-    VEC(struct trial_file *) files;
+    trial_files files;
     struct map_str by_path[PLACE_NR];
     struct map_str
         caches;     /* the directories that were checked; not NULL if it is one */
@@ -111,8 +75,9 @@ const struct trial_file *manifest_find(const struct trial_manifest *manifest,
 bool manifest_is_in_cache(struct trial_manifest *manifest,
                           const char *path,
                           const char *rest);
-/* As strcmp; the older one comes first. */
-int trial_file_compare_times(const struct trial_file *a, const struct trial_file *b);
+/* Notes that an entry could not be read, unless `error` is 0 or says that it is gone.
+ */
+void manifest_note_error(struct trial_manifest *manifest, int error, const char *path);
 /* Opens the content for reading; -1 and errno if that fails. */
 int trial_file_open(const struct trial_file *file);
 void trial_manifest_fini(struct trial_manifest *manifest);

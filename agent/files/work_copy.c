@@ -30,6 +30,7 @@ struct work_copy {
     char *own_top;   /* where it is kept between trials, while it has a trial's place */
     bool is_away;    /* its files are in that place */
     struct copy_plan plan;
+    bool has_times;  /* see stamps_show_new_entries */
     bool is_used;    /* it was made successfully */
     bool is_made;    /* … and is ready for its attempt */
     bool is_checked; /* since its attempt ended, with this result: */
@@ -72,7 +73,8 @@ static bool is_intact(const struct work_copy *copy, const struct copy_entry *ent
     if (entry->kind == COPY_HARD_LINK) { /* each further link changes its ctime */
         return lstat(path, &now) == 0 && is_link_or_equal_copy(&now, &entry->stamp.was);
     }
-    return stamp_holds(AT_FDCWD, path, &entry->stamp);
+    return (copy->has_times || entry->kind != COPY_DIRECTORY)
+           && stamp_holds(AT_FDCWD, path, &entry->stamp);
 }
 
 static bool is_unchanged(struct work_copy *copy)
@@ -108,7 +110,7 @@ static void list_directory(const struct work_copy *copy,
                            const char *dir,
                            struct trial_manifest *manifest)
 {
-    copy_entry_list_added(&copy->plan, entry, dir);
+    manifest_note_error(manifest, copy_entry_list_added(&copy->plan, entry, dir), dir);
     for (size_t i = 0; i < entry->added.len; i++) {
         list_change(copy, entry->added.ptr[i], FILE_CREATED, manifest);
     }
@@ -312,12 +314,15 @@ make_entries(struct work_copy *copy, const struct copy_source *source, struct er
             entry->parent->needs_stamp = !is_intact(copy, entry->parent);
         }
     }
+    if (code == ERR_OK && !copy->is_used && !source->is_export) {
+        copy->has_times = stamps_show_new_entries(copy->dir);
+    }
     for (size_t i = 0; code == ERR_OK && i < copy->plan.entries.len; i++) {
         if (copy->plan.entries.ptr[i]->needs_stamp) {
             stamp_entry(copy, copy->plan.entries.ptr[i]);
         }
     }
-    if (code == ERR_OK) {
+    if (code == ERR_OK && copy->has_times) {
         ancestors_stamp(&copy->ancestors);
     }
     return code;

@@ -11,7 +11,7 @@
 /* Of names in its directory attempts/. */
 #define WORK_COPIES_PREFIX "project."
 /* A link to the marker of an attempt whose copy, PLACED_COPY_NAME, is beside that
- * (agent/files/trial_saves.h). It loses only the outside links that it was given. */
+ * (agent/saves/directory.h). It loses only the outside links that it was given. */
 #define PLACED_COPY_PREFIX     WORK_COPIES_PREFIX "of-"
 #define PLACED_COPY_NAME       "project"
 #define RECOVERY_MARKER_SUFFIX ".running"

@@ -57,6 +57,10 @@ bool stamp_take_dated(int at,
                       struct stamp *stamp_out) MUST_USE;
 /* Nothing was done to it. A stamp that was never taken does not hold. */
 bool stamp_holds(int at, const char *path, const struct stamp *stamp) MUST_USE;
+/* Some file systems, such as mounted buckets, keep a directory's times when an entry is
+ * added. Stamps of their directories mean nothing. This tries it with a file. */
+bool stamps_show_new_entries(const char *dir);
+int64_t timespec_ns(struct timespec time);
 bool timespec_is_same(struct timespec a, struct timespec b);
 bool timespec_is_before(struct timespec a, struct timespec b);
 /* Whether both describe the same version of a file. */

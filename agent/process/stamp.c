@@ -4,10 +4,19 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
+
+#include "base/times.h"
 
 /* More than the tick of the roughest clock. */
 #define DATED_BACK_S 10
 #define TICK_S_MAX   2
+
+int64_t timespec_ns(struct timespec time)
+{
+    return num_add_sat_i64(num_mul_sat_i64(time.tv_sec, MS_PER_S * NS_PER_MS),
+                           time.tv_nsec);
+}
 
 bool timespec_is_same(struct timespec a, struct timespec b)
 {
@@ -54,4 +63,15 @@ bool stamp_holds(int at, const char *path, const struct stamp *stamp)
     struct stat now;
     return fstatat(at, path, &now, AT_SYMLINK_NOFOLLOW) == 0
            && stat_is_same(&now, &stamp->was);
+}
+
+bool stamps_show_new_entries(const char *dir)
+{
+    AUTO_FREE char *probe = mem_printf("%s/.winnow-probe", dir);
+    struct stamp stamp;
+    bool shows = stamp_take(AT_FDCWD, dir, &stamp)
+                 && overlay_write(probe, STR_LIT(""), NULL) == ERR_OK
+                 && !stamp_holds(AT_FDCWD, dir, &stamp);
+    unlink(probe);
+    return shows;
 }

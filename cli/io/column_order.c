@@ -70,7 +70,10 @@ static const char *const added_tags[] = { "tags." TAG_FILES_WRITTEN,
                                           "tags." TAG_MATRIX_MIXED,
                                           "tags." TAG_CODE_LIBRARIES,
                                           "tags." TAG_OPTUNA_EARLIER,
-                                          "tags." TAG_FILES_CHANGED };
+                                          "tags." TAG_FILES_CHANGED,
+                                          "tags." TAG_SAVES_UNPROTECTED,
+                                          "tags." TAG_SAVES_CUT,
+                                          "tags." TAG_SAVES_UNUSED };
 
 /* These were added to the trials of model checks, which have CHECK_PARAM. Users' runs
  * may have had the same columns, which then stay. */

@@ -4,7 +4,6 @@
 #include "client/local_cluster/local_cluster.h"
 
 #include "agent/batch/batch.h"
-#include "agent/checkpoint.h" /* so that both CHECKPOINTS_NAME are compared */
 #include "agent/depot.h"
 #include "agent/helper/stale_copies.h"
 #include "agent/identity.h"

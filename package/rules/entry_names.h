@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <string.h>
 
-/* After a trial's checkpoint directory: its other files (agent/files/trial_saves.h),
+/* After a trial's checkpoint directory: its other files (agent/saves/directory.h),
  * and one that is always among them. */
 #define TRIAL_FILES_SUFFIX ".files"
 #define TRIAL_FILES_MARK   "failures"

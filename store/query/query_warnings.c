@@ -329,12 +329,15 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
                              .last_trial = col_i64(row, COL_LAST_TRIAL),
                              .text = text };
     stmt_end(row);
-    if (internal || metric == NULL || text == NULL) {
-        return warnings;
-    }
     AUTO_JSON json_t *run = json_object();
     put_tags(reader, run, sweep);
     const json_t *tags = json_object_get(run, "tags");
+    put_first(warnings, "no_snapshots", json_str(tags, TAG_SAVES_UNPROTECTED));
+    put_first(warnings, "cut_save", json_str(tags, TAG_SAVES_CUT));
+    put_first(warnings, "unused_checkpoint", json_str(tags, TAG_SAVES_UNUSED));
+    if (internal || metric == NULL || text == NULL) {
+        return warnings;
+    }
     put_first(warnings, "values", json_str(tags, "winnow.other_values"));
     put_first(warnings, "files", json_str(tags, TAG_FILES_SHARED));
     put_first(warnings, WARNING_REPLACED, json_str(tags, TAG_FILES_REPLACED));

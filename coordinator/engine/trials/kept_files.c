@@ -293,7 +293,8 @@ void keep_forward_warnings(struct engine *engine,
     static const char *const names[] = { TAG_FILES_DISCARDED, TAG_FILES_SHARED,
                                          TAG_FILES_REPEATED,  TAG_FILES_REUSABLE,
                                          TAG_FILES_REPLACED,  TAG_FILES_LINKED,
-                                         TAG_FILES_CHANGED };
+                                         TAG_FILES_CHANGED,   TAG_SAVES_UNPROTECTED,
+                                         TAG_SAVES_CUT,       TAG_SAVES_UNUSED };
     struct sweep *sweep = trial->sweep;
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];

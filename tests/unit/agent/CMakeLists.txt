@@ -26,7 +26,7 @@ target_compile_definitions(agent_cluster PUBLIC
 add_unit_test(agent test_agent.c LIBS agent_cluster)
 add_unit_test(agent_project test_project.c LIBS agent_cluster)
 add_unit_test(agent_cache_root test_cache_root.c LIBS agent testlib)
-add_unit_test(save_plan test_save_plan.c LIBS agent testlib)
+add_unit_test(saves test_saves.c LIBS agent testlib)
 add_unit_test(save_archive test_save_archive.c LIBS agent testlib)
 add_unit_test(env_manager test_env_manager.c LIBS agent testlib)
 add_unit_test(input_watch test_input_watch.c LIBS agent testlib)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_save_archive.c – a save arrives as it was, or not at all. */
-#include "agent/files/save_archive.h"
+#include "agent/saves/archive.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

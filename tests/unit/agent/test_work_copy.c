@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* test_work_copy.c – what a working copy holds, and that no attempt sees the changes of
  * an earlier one. */
+#define _DEFAULT_SOURCE /* syscall */
 #include "tests/lib/test.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <uv.h>
@@ -13,6 +15,18 @@
 #include "agent/files/copy_plan.h"
 #include "base/mem.h"
 #include "base/sys/fsx.h"
+
+/* As on a mounted bucket: adding an entry changes nothing about its directory. */
+static bool directories_are_frozen;
+
+int fstatat(int fd, const char *restrict file, struct stat *restrict buf, int flag)
+{
+    int result = (int)syscall(SYS_newfstatat, fd, file, buf, flag);
+    if (result == 0 && directories_are_frozen && S_ISDIR(buf->st_mode)) {
+        *buf = (struct stat){ .st_ino = buf->st_ino, .st_mode = buf->st_mode };
+    }
+    return result;
+}
 
 struct fixture {
     struct tmpdir dir;
@@ -310,6 +324,14 @@ static void test_copy_that_cannot_be_made(void **state)
     release(f, copy);
 }
 
+static void test_directories_without_times(void **state)
+{
+    directories_are_frozen = true;
+    test_manifest_has_the_changes(state);
+    test_changes_are_undone(state);
+    directories_are_frozen = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +342,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_paths_that_leave_the_copy, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_only_changes_are_copied_again, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_directories_without_times, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_large_data_is_linked, setup, teardown),
         cmocka_unit_test_setup_teardown(test_close_while_a_copy_is_in_use, setup,

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* save_archive.h – a snapshot as one tar file, which arrives on another machine whole
+/* archive.h – a snapshot as one tar file, which arrives on another machine whole
  * or not at all. Unlike a package, it keeps times, modes and all links. Blocking; any
  * thread. */
-#ifndef AGENT_FILES_SAVE_ARCHIVE_H
-#define AGENT_FILES_SAVE_ARCHIVE_H
+#ifndef AGENT_SAVES_ARCHIVE_H
+#define AGENT_SAVES_ARCHIVE_H
 
 #include <stdatomic.h>
 

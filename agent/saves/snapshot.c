@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* snapshot.c – links and copies a trial's files into a snapshot and back. */
-#include "agent/files/snapshot.h"
+#include "agent/saves/snapshot.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,8 +8,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/files/save_plan.h"
-#include "agent/files/work_copy.h"
+#include "agent/helper/writes.h"
+#include "agent/process/directories.h"
+#include "base/sort.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
 #include "core/work_files.h"
@@ -51,9 +52,21 @@ static bool is_large(const struct trial_file *file)
 
 static void set_date(const char *path, const struct trial_file *file)
 {
-    const struct timespec times[] = { { .tv_nsec = UTIME_OMIT }, file->modified };
+    const int64_t ns_per_s = MS_PER_S * NS_PER_MS;
+    const struct timespec times[] = { { .tv_nsec = UTIME_OMIT },
+                                      { file->modified_ns / ns_per_s,
+                                        file->modified_ns % ns_per_s } };
     IGNORE_ERR(utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW),
                "then it looks new");
+}
+
+void snapshot_set_open(const char *path, bool is_open)
+{
+    struct stat status;
+    IGNORE_ERR(
+        stat(path, &status) == 0
+            && chmod(path, (status.st_mode & 0777) | (is_open ? WRITES_OPEN_MODE : 0)),
+        "some mounts have no modes");
 }
 
 static enum err_code
@@ -66,6 +79,9 @@ copy_dated(const struct trial_file *file, const char *to, struct err *err)
         return err_set_errno(err, errno, "cannot copy the link '%s'", file->path);
     }
     enum err_code code = file->is_link ? ERR_OK : fsx_copy_file(file->path, to, err);
+    if (file->is_open) {
+        snapshot_set_open(to, true);
+    }
     set_date(to, file);
     return code;
 }
@@ -76,21 +92,12 @@ static bool is_as_listed(const char *path, const struct trial_file *file)
 {
     struct stat now;
     return lstat(path, &now) == 0 && (uint64_t)now.st_size == file->size
-           && timespec_is_same(now.st_mtim, file->modified);
+           && timespec_ns(now.st_mtim) == file->modified_ns
+           && ((now.st_mode & WRITES_OPEN_MODE) != 0) == file->is_open;
 }
 
-/* Nothing is written through a link that has replaced a directory. */
-static bool is_saved(const struct trial_manifest *manifest,
-                     const struct trial_file *file)
+static bool is_saved(const struct trial_file *file)
 {
-    AUTO_FREE char *parent = mem_strdup(file->path);
-    for (char *end = strrchr(parent, '/'); end != NULL; end = strrchr(parent, '/')) {
-        *end = '\0';
-        const struct trial_file *above = manifest_find(manifest, file->place, parent);
-        if (above != NULL && !above->is_directory) {
-            return false;
-        }
-    }
     return file->change != FILE_UPDATED && !file->is_in_cache && file->name[0] != '\0'
            && (file->content != NULL || file->is_link || file->is_directory
                || file->change == FILE_REMOVED);
@@ -101,12 +108,10 @@ static enum err_code save_content(const struct snapshot_source *source,
                                   const char *to,
                                   struct err *err)
 {
-    AUTO_FREE char *earlier = source->earlier != NULL && !file->is_link
-                                  ? saved_path(source->earlier, file)
-                                  : NULL;
-    if (is_large(file) ? link(file->path, to) == 0
-                       : earlier != NULL && is_as_listed(earlier, file)
-                             && link(earlier, to) == 0) {
+    AUTO_FREE char *earlier = saved_path(source->earlier, file);
+    if (is_large(file)
+            ? link(file->path, to) == 0
+            : !file->is_link && is_as_listed(earlier, file) && link(earlier, to) == 0) {
         return ERR_OK;
     }
     return is_large(file) && !source->may_copy
@@ -129,8 +134,9 @@ static enum err_code save_file(const char *dir,
     code = file->change == FILE_REMOVED ? overlay_write(to, STR_LIT(""), err)
                                         : save_content(source, file, to, err);
     /* A save that began just before the link is writing to the snapshot's file too. */
-    if (code == ERR_OK && source->is_running && !file->is_link
-        && trial_file_is_state(file) && !is_as_listed(file->path, file)) {
+    bool is_save = !file->is_link && !file->is_open && trial_file_is_state(file);
+    if (source->is_running
+        && (code == ERR_NOTFOUND || (is_save && !is_as_listed(file->path, file)))) {
         return err_set(err, ERR_AGAIN, "'%s' is being written", file->path);
     }
     return code;
@@ -139,20 +145,18 @@ static enum err_code save_file(const char *dir,
 enum err_code
 snapshot_take(const char *dir, struct snapshot_source source, struct err *err)
 {
-    const struct trial_manifest *manifest = source.manifest;
+    trial_files files = source.files;
     AUTO_FREE char *part = mem_printf("%s.part", dir);
     enum err_code code = fsx_remove_tree(part, err);
     code = code == ERR_OK ? fsx_mkdirs(part, 0777, err) : code;
-    for (size_t i = 0; code == ERR_OK && i < manifest->files.len; i++) {
-        if (is_saved(manifest, manifest->files.ptr[i])) {
-            code = save_file(part, &source, manifest->files.ptr[i], err);
-        }
+    for (size_t i = 0; code == ERR_OK && i < files.len; i++) {
+        code = is_saved(files.ptr[i]) ? save_file(part, &source, files.ptr[i], err)
+                                      : ERR_OK;
     }
-    for (size_t i = 0; code == ERR_OK && i < manifest->files.len; i++) {
-        const struct trial_file *file = manifest->files.ptr[i];
-        if (file->is_directory && is_saved(manifest, file)) {
-            AUTO_FREE char *path = saved_path(part, file);
-            set_date(path, file);
+    for (size_t i = 0; code == ERR_OK && i < files.len; i++) {
+        if (files.ptr[i]->is_directory && is_saved(files.ptr[i])) {
+            AUTO_FREE char *path = saved_path(part, files.ptr[i]);
+            set_date(path, files.ptr[i]);
         }
     }
     if (code == ERR_OK && rename(part, dir) != 0) {
@@ -164,7 +168,7 @@ snapshot_take(const char *dir, struct snapshot_source source, struct err *err)
 
 /* ---- reading ---- */
 
-struct trial_manifest snapshot_list(const char *dir)
+struct trial_manifest snapshot_list_files(const char *dir)
 {
     struct trial_manifest manifest = { .lists_directories = true };
     for (enum file_place place = 0; place < PLACE_OUTSIDE; place++) {
@@ -185,9 +189,15 @@ struct trial_manifest snapshot_list(const char *dir)
     return manifest;
 }
 
+struct listing listing_of(const struct trial_manifest *manifest)
+{
+    return (struct listing){ manifest->files, manifest->err.code != ERR_OK };
+}
+
 void snapshot_sync(const char *dir)
 {
-    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = snapshot_list(dir);
+    CLEANUP(trial_manifest_fini)
+    struct trial_manifest manifest = snapshot_list_files(dir);
     for (size_t i = 0; i < manifest.files.len; i++) {
         const struct trial_file *file = manifest.files.ptr[i];
         if (trial_file_is_state(file)) {
@@ -200,7 +210,8 @@ void snapshot_sync(const char *dir)
 
 void snapshot_count_links(const char *dir, struct map_u64 *links)
 {
-    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = snapshot_list(dir);
+    CLEANUP(trial_manifest_fini)
+    struct trial_manifest manifest = snapshot_list_files(dir);
     for (size_t i = 0; i < manifest.files.len; i++) {
         struct stat status;
         if (is_large(manifest.files.ptr[i])
@@ -225,13 +236,12 @@ bool snapshot_file_is_shared(const struct trial_file *file,
     return status.st_nlink > own + (count != NULL ? *count : 0);
 }
 
-enum err_code snapshot_unshare(const struct trial_manifest *manifest,
-                               const struct map_u64 *links,
-                               struct err *err)
+enum err_code
+snapshot_unshare(trial_files files, const struct map_u64 *links, struct err *err)
 {
     enum err_code code = ERR_OK;
-    for (size_t i = 0; code == ERR_OK && i < manifest->files.len; i++) {
-        const struct trial_file *file = manifest->files.ptr[i];
+    for (size_t i = 0; code == ERR_OK && i < files.len; i++) {
+        const struct trial_file *file = files.ptr[i];
         if (is_large(file) && snapshot_file_is_shared(file, links, 1)) {
             AUTO_FREE char *copy = mem_printf("%s.copy", file->root);
             unlink(copy);
@@ -271,19 +281,20 @@ static enum err_code restore_file(const struct trial_file *file,
 
 static int oldest_first(const void *a, const void *b)
 {
-    return trial_file_compare_times(a, b);
+    return compare_i64(&((const struct trial_file *)a)->modified_ns,
+                       &((const struct trial_file *)b)->modified_ns);
 }
 
 /* Parents are listed first, so nothing is removed or written through a link. */
-enum err_code snapshot_restore(const struct trial_manifest *listed,
+enum err_code snapshot_restore(trial_files files,
                                enum file_place place,
                                const char *to,
                                const struct map_u64 *links,
                                struct err *err)
 {
     AUTO_VEC VEC(struct trial_file) dated = { 0 };
-    for (size_t i = 0; i < listed->files.len; i++) {
-        const struct trial_file *file = listed->files.ptr[i];
+    for (size_t i = 0; i < files.len; i++) {
+        const struct trial_file *file = files.ptr[i];
         AUTO_FREE char *path = fsx_path_join(to, file->name);
         if (file->place == place && restore_file(file, path, links, err) != ERR_OK) {
             return err->code;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* save_archive.c – writes and reads the tar file. Its first member has the checkpoint
+/* archive.c – writes and reads the tar file. Its first member has the checkpoint
  * directory, and its last one "MODE SECONDS NANOSECONDS PATH" for each entry, children
  * first. Those lines end in NUL. */
 #define _GNU_SOURCE /* memmem */
-#include "agent/files/save_archive.h"
+#include "agent/saves/archive.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "agent/files/save_plan.h"
+#include "agent/helper/writes.h"
+#include "agent/saves/engine/classify.h"
 #include "base/sys/dir.h"
 #include "base/sys/fsx.h"
 #include "package/package.h"
@@ -22,6 +23,8 @@
 #define STATUS_MEMBER    ".winnow-status"
 #define CHUNK_BYTES      ((size_t)256 * 1024)
 #define STATUS_BYTES_MAX ((size_t)256 * 1024 * 1024)
+
+#define MODES (0777 | WRITES_OPEN_MODE)
 
 /* ---- packing ---- */
 
@@ -113,7 +116,7 @@ static void put_tree(struct packer *p, const char *parent)
                        (struct scan_entry){ name, .kind = PACKAGE_FILE, .size = size });
             put_content(p, path, size);
         }
-        strbuf_addf(&p->status, "%u %lld %ld %s%c", (unsigned)status.st_mode & 0777,
+        strbuf_addf(&p->status, "%u %lld %ld %s%c", (unsigned)status.st_mode & MODES,
                     (long long)status.st_mtim.tv_sec, status.st_mtim.tv_nsec, name,
                     '\0');
     }
@@ -218,7 +221,7 @@ static enum err_code make_entry(struct unpacker *u, struct err *err)
 static void apply_status(const struct unpacker *u, const char *line)
 {
     char *rest = NULL;
-    mode_t mode = (mode_t)strtoul(line, &rest, 10) & 0777;
+    mode_t mode = (mode_t)strtoul(line, &rest, 10) & MODES;
     struct timespec times[] = { { .tv_nsec = UTIME_OMIT },
                                 { .tv_sec = strtoll(rest, &rest, 10) } };
     times[1].tv_nsec = strtol(rest, &rest, 10);

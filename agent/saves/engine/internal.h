@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* internal.h – what the parts of the engine share. */
+#ifndef AGENT_SAVES_ENGINE_INTERNAL_H
+#define AGENT_SAVES_ENGINE_INTERNAL_H
+
+#include "agent/saves/engine/saves.h"
+
+/* Without hard links, a snapshot is a copy, which must not hold the trial up. */
+#define COPY_BYTES_MAX ((uint64_t)1 << 30)
+
+/* ---- saves.c */
+
+void saves_queue(struct saves *saves, struct saves_action action);
+void saves_queue_marks(struct saves *saves);
+void saves_notify(struct saves *saves, enum saves_notice notice);
+
+/* ---- snapshots.c: the list of snapshots. Changes queue their actions. */
+
+/* These return a zeroed snapshot if there is none. */
+struct snapshot snapshot_find(const struct saves *saves, uint64_t number);
+struct snapshot snapshot_before(const struct saves *saves, uint64_t number);
+struct snapshot snapshot_newest(const struct saves *saves);
+/* The one to resume from, after the failures so far. */
+uint64_t snapshot_choose(const struct saves *saves);
+
+/* Of the files in `saves->rollback`. */
+struct saves_action snapshot_action(const struct saves *saves, uint64_t copy_bytes_max);
+/* A snapshot of the running attempt cannot be taken. */
+void saves_miss_snapshot(struct saves *saves);
+/* Drops those between the two numbers, apart from the trusted one. */
+void snapshots_drop_between(struct saves *saves, uint64_t after, uint64_t before);
+/* Drops this one and the later ones, and then the newest while its step is unfinished.
+ */
+void snapshots_go_back(struct saves *saves, uint64_t from);
+
+/* ---- running.c */
+
+void saves_on_started(struct saves *saves, const struct saves_event *event);
+void saves_on_polled(struct saves *saves, const struct saves_event *event);
+/* After save_watch_step. */
+void saves_follow_step(struct saves *saves, int64_t elapsed_ms);
+/* Drops the snapshots that were kept in case the program could not start. */
+void saves_note_training(struct saves *saves);
+
+/* ---- settling.c */
+
+void saves_on_opened(struct saves *saves, const struct saves_event *event);
+void saves_on_exited(struct saves *saves, const struct saves_event *event);
+
+#endif

@@ -1,0 +1,282 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* trial_saves.c – makes events for the engine from a trial's files. */
+#include "agent/saves/trial_saves.h"
+
+#include <errno.h>
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "agent/helper/stale_copies.h"
+#include "agent/saves/snapshot.h"
+#include "base/sys/clock.h"
+#include "base/sys/fsx.h"
+#include "base/sys/log.h"
+#include "base/sys/network_fs.h"
+#include "package/rules/entry_names.h"
+
+/* Each one takes over from an attempt or goes back, unless the listing is stale. */
+#define OPENINGS_MAX 10
+
+void trial_saves_init(struct trial_saves *saves,
+                      const char *checkpoint_dir,
+                      uint32_t attempt,
+                      struct saves_config config)
+{
+    char *path = mem_printf("%s" TRIAL_FILES_SUFFIX, checkpoint_dir);
+    *saves =
+        (struct trial_saves){ saves_init(config),
+                              { path,
+                                { [PLACE_ARTIFACTS] = fsx_path_join(path, "artifacts"),
+                                  [PLACE_CHECKPOINT] = mem_strdup(checkpoint_dir) },
+                                .marks.best_loss = INFINITY },
+                              fsx_path_join(path, PLACED_COPY_NAME),
+                              .own_marker = mem_printf("%s/" SAVES_MARKER_PREFIX "%u",
+                                                       path, attempt) };
+}
+
+void trial_saves_fini(struct trial_saves *saves)
+{
+    saves_fini(&saves->engine);
+    mem_free(saves->dir.path);
+    for (size_t i = 0; i < ARRAY_LEN(saves->dir.roots); i++) {
+        mem_free(saves->dir.roots[i]);
+    }
+    mem_free(saves->dir.marker);
+    mem_free(saves->project_top);
+    mem_free(saves->own_marker);
+}
+
+static void replace_text(char **text, const char *by)
+{
+    mem_free(*text);
+    *text = mem_strdup(by);
+}
+
+/* Returns the first error of an action. */
+static enum err_code
+pass_event(struct trial_saves *saves, const struct saves_event *event, struct err *err)
+{
+    saves_step(&saves->engine, event);
+    saves->copy_ms = 0;
+    for (struct saves_action action; saves_next_action(&saves->engine, &action);) {
+        struct err why = { 0 };
+        struct mono before = clock_mono();
+        enum err_code code = saves_perform(&saves->dir, &action, &why);
+        saves_action_done(&saves->engine, &action, code);
+        *err = err->code == ERR_OK ? why : *err;
+        if (action.kind == SAVES_SNAPSHOT) {
+            saves->copy_ms = mono_diff_ms(clock_mono(), before);
+            saves->failure = code != ERR_OK && code != ERR_AGAIN ? why : saves->failure;
+        }
+    }
+    return err->code;
+}
+
+static void list_place(const struct trial_saves *saves,
+                       enum file_place place,
+                       struct trial_manifest *manifest)
+{
+    manifest_add_tree(manifest, (struct file_search){ place, FILE_CREATED,
+                                                      .dir = saves->dir.roots[place] });
+}
+
+static struct trial_manifest list_files(const struct trial_saves *saves)
+{
+    struct trial_manifest manifest = { .lists_directories = true };
+    list_place(saves, PLACE_CHECKPOINT, &manifest);
+    list_place(saves, PLACE_ARTIFACTS, &manifest);
+    if (saves->copy != NULL) {
+        work_copy_list_changes_so_far(saves->copy, &manifest);
+    }
+    return manifest;
+}
+
+/* ---- before an attempt ---- */
+
+/* The copy's stamps went with its agent. The trial's files there are those that are
+ * newer than the marker, and those of the last snapshot, which keep their old dates. */
+static void list_abandoned_copy(struct trial_saves *saves,
+                                snapshot_list snapshots,
+                                struct trial_manifest *manifest)
+{
+    AUTO_STRBUF struct strbuf original = STRBUF_INIT(PATH_BYTES_MAX);
+    struct stat status;
+    if (lstat(saves->dir.marker, &status) != 0
+        || fsx_read_file(saves->dir.marker, &original, NULL) != ERR_OK) {
+        err_set(&manifest->err, ERR_IO, "cannot read '%s'", saves->dir.marker);
+        return;
+    }
+    CLEANUP(ancestors_fini) struct ancestors ancestors;
+    ancestors_init(&ancestors, saves->project_top,
+                   original.len > 0 ? original.ptr : NULL);
+    replace_text(&saves->dir.roots[PLACE_PROJECT], ancestors.end);
+    struct file_search search = { PLACE_PROJECT, FILE_CREATED, ancestors.end,
+                                  .root = saves->project_top, .since = status.st_mtim };
+    manifest_add_tree(manifest, search);
+    ancestors_list_changes(&ancestors, manifest);
+    trial_files last = snapshots.len > 0
+                           ? snapshots.ptr[snapshots.len - 1].listing.files
+                           : (trial_files){ 0 };
+    for (size_t i = 0; i < last.len; i++) {
+        AUTO_FREE char *path = fsx_path_join(ancestors.end, last.ptr[i]->name);
+        search.dir = path;
+        search.name = last.ptr[i]->name;
+        /* One that is gone counts as missing, unless the trial had removed it before.
+         */
+        if (last.ptr[i]->place == PLACE_PROJECT
+            && !str_starts(str_from(search.name), STR_LIT(".."))
+            && (last.ptr[i]->change == FILE_REMOVED || lstat(path, &status) == 0
+                || errno != ENOENT)) {
+            manifest_add_entry(manifest, search);
+        }
+    }
+}
+
+static enum err_code open_once(struct trial_saves *saves, struct err *err)
+{
+    AUTO_SAVES_CONTENTS struct saves_contents contents = { 0 };
+    if (saves_dir_read(&saves->dir, &contents, err) != ERR_OK) {
+        return err->code;
+    }
+    saves->dir.marks = contents.marks;
+    replace_text(&saves->dir.marker, contents.marker);
+    CLEANUP(trial_manifest_fini)
+    struct trial_manifest live = { .lists_directories = true };
+    list_place(saves, PLACE_CHECKPOINT, &live);
+    if (contents.marker != NULL) {
+        list_place(saves, PLACE_ARTIFACTS, &live);
+        list_abandoned_copy(saves, contents.snapshots, &live);
+    }
+    const struct saves_event event = { SAVES_OPENED, listing_of(&live),
+                                       contents.snapshots, .marks = contents.marks,
+                                       .is_abandoned = contents.marker != NULL };
+    if (pass_event(saves, &event, err) != ERR_OK
+        || saves->engine.phase != SAVES_READY) {
+        return err->code;
+    }
+    CLEANUP(saves_links_fini) struct map_u64 links = saves_dir_count_links(&saves->dir);
+    return snapshot_unshare(live.files, &links, err);
+}
+
+/* On NFS, the files that a lost attempt still has open can only be moved. */
+static enum err_code clear_place(const char *path, bool keeps_files, struct err *err)
+{
+    AUTO_FREE char *aside = mem_printf("%s.XXXXXX", path);
+    return (keeps_files ? !fsx_exists(path) : fsx_remove_tree(path, NULL) == ERR_OK)
+                   || (mkdtemp(aside) != NULL && rename(path, aside) == 0)
+               ? ERR_OK
+               : err_set_errno(err, errno, "cannot remove '%s'", path);
+}
+
+enum err_code trial_saves_open(struct trial_saves *saves, struct err *err)
+{
+    network_fs_refresh(saves->dir.path);
+    for (int i = 0; saves->engine.phase == SAVES_OPENING; i++) {
+        if (i == OPENINGS_MAX) {
+            return err_set(err, ERR_IO, "'%s' does not show changes", saves->dir.path);
+        }
+        if (open_once(saves, err) != ERR_OK) {
+            return err->code;
+        }
+    }
+    bool keeps_files = (saves->engine.notices & 1u << SAVES_NOTICE_UNLISTED) != 0;
+    return clear_place(saves->project_top, keeps_files, err) == ERR_OK
+               ? clear_place(saves->dir.roots[PLACE_ARTIFACTS], keeps_files, err)
+               : err->code;
+}
+
+/* As after an interrupted rewind, the checkpoint directory is then made to match. */
+enum err_code trial_saves_import(struct trial_saves *saves,
+                                 struct save_archive *archive,
+                                 struct err *err)
+{
+    AUTO_FREE char *path = saves_dir_snapshot(&saves->dir, 1);
+    struct saves_marks marks = saves->dir.marks;
+    marks.is_rewinding = true;
+    archive->snapshot = path;
+    archive->checkpoint_dir = saves->dir.roots[PLACE_CHECKPOINT];
+    bool is_done = fsx_mkdirs(saves->dir.path, 0777, err) == ERR_OK
+                   && saves_dir_write_marks(&saves->dir, marks, err) == ERR_OK
+                   && save_archive_unpack(archive, err) == ERR_OK;
+    archive->snapshot = NULL;
+    return is_done ? ERR_OK : err->code;
+}
+
+/* The marker is older than the restored files, but counts only once all are there. */
+enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
+{
+    struct saves_dir *dir = &saves->dir;
+    const struct saves_start *start = &saves->engine.start;
+    const struct saves_action given = { .number = start->snapshot,
+                                        .omits_cut = start->is_fallback };
+    AUTO_FREE char *starting = fsx_path_join(dir->path, "starting");
+    AUTO_FREE char *mark = fsx_path_join(dir->path, TRIAL_FILES_MARK);
+    struct str original = str_from(text_or(work_copy_original(saves->copy), ""));
+    replace_text(&dir->roots[PLACE_PROJECT],
+                 saves->copy != NULL ? work_copy_dir(saves->copy) : NULL);
+    replace_text(&dir->marker, saves->own_marker);
+    if (fsx_mkdirs(dir->roots[PLACE_ARTIFACTS], 0777, err) != ERR_OK
+        || (dir->marks.failures == 0 && overlay_write(mark, STR_LIT(""), err) != ERR_OK)
+        || overlay_write(starting, original, err) != ERR_OK
+        || saves_restore(dir, &given, ~(1u << PLACE_CHECKPOINT), err) != ERR_OK) {
+        return err->code;
+    }
+    if (rename(starting, dir->marker) != 0) {
+        return err_set_errno(err, errno, "cannot create '%s'", dir->marker);
+    }
+    CLEANUP(trial_manifest_fini) struct trial_manifest live = { .workdir = NULL };
+    live = start->snapshot > 0 ? list_files(saves) : live;
+    return pass_event(
+        saves, &(struct saves_event){ SAVES_STARTED, .live = listing_of(&live) }, err);
+}
+
+/* ---- during and after it ---- */
+
+bool trial_saves_step(struct trial_saves *saves, struct saves_event event)
+{
+    if (!fsx_exists(saves->own_marker)) {
+        return false;
+    }
+    CLEANUP(trial_manifest_fini) struct trial_manifest live = list_files(saves);
+    AUTO_SAVES_CONTENTS struct saves_contents contents = { 0 };
+    struct err err = { 0 };
+    event.live = listing_of(&live);
+    saves->failure = event.live.is_incomplete ? live.err : saves->failure;
+    if (event.kind == SAVES_POLLED
+        && fsx_free_bytes(saves->dir.path, &event.free_bytes, NULL) != ERR_OK) {
+        event.free_bytes = UINT64_MAX;
+    }
+    if (event.kind == SAVES_POLLED
+        || saves_dir_read(&saves->dir, &contents, &err) == ERR_OK) {
+        event.snapshots = contents.snapshots;
+        IGNORE_ERR(pass_event(saves, &event, &err), "the engine has handled it");
+    }
+    if (event.kind == SAVES_EXITED && saves->engine.phase != SAVES_SETTLED) {
+        log_info("checkpoint.left_in_place", "reason=\"%s\"",
+                 err.code != ERR_OK ? err.msg : live.err.msg);
+    }
+    return true;
+}
+
+struct snapshot_choice trial_saves_choose(const struct trial_saves *saves)
+{
+    uint64_t number = saves_transferable(&saves->engine);
+    AUTO_FREE char *dir = saves_dir_snapshot(&saves->dir, number);
+    CLEANUP(trial_manifest_fini)
+    struct trial_manifest listed = snapshot_list_files(dir);
+    struct save_summary summary = save_summary_of(listed.files);
+    uint64_t digest = summary.digest + summary.work_bytes;
+    return (struct snapshot_choice){ digest != 0 ? mem_take(&dir) : NULL, number,
+                                     digest };
+}
+
+void trial_saves_discount_links(const struct trial_saves *saves,
+                                struct trial_manifest *manifest)
+{
+    CLEANUP(saves_links_fini) struct map_u64 links = saves_dir_count_links(&saves->dir);
+    for (size_t i = 0; i < manifest->files.len; i++) {
+        struct trial_file *file = manifest->files.ptr[i];
+        file->has_other_names = snapshot_file_is_shared(file, &links, 1);
+    }
+}
