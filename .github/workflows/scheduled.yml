@@ -66,11 +66,12 @@ jobs:
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
       - uses: actions/checkout@v4
-      - run: scripts/bootstrap.sh build test && WINNOW_WEB=OFF scripts/build.sh release winnow-sim
+      - run: scripts/bootstrap.sh build test && WINNOW_WEB=OFF scripts/build.sh release winnow-sim winnow-sim-saves
       # Each run has seeds of its own, and repeating a run repeats them.
       - run: |
           first=$((2000000 + GITHUB_RUN_NUMBER * 30000))
           build/tests/bin/winnow-sim --seeds "$first..$((first + 29999))" ${{ matrix.mode }}
+          [ -n "${{ matrix.mode }}" ] || build/tests/bin/winnow-sim-saves "$first" "$((first + 29999))"
 
   compatibility:
     runs-on: ubuntu-latest

@@ -9,20 +9,27 @@ target_link_libraries(sim_objects PUBLIC samplers pruners agent agent_core coord
   PkgConfig::sqlite)
 add_executable(winnow-sim)
 target_link_libraries(winnow-sim PRIVATE sim_objects)
-set_target_properties(winnow-sim PROPERTIES
+# One trial's saves.
+add_library(sim_saves_objects OBJECT saves/attempt.c saves/disk.c saves/main.c saves/oracle.c saves/program.c)
+target_link_libraries(sim_saves_objects PUBLIC agent)
+add_executable(winnow-sim-saves)
+target_link_libraries(winnow-sim-saves PRIVATE sim_saves_objects)
+set_target_properties(winnow-sim winnow-sim-saves PROPERTIES
   RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin")
 
 # Sanitizers make a seed four times as slow, so that build takes fewer, and other ones.
 if(WINNOW_SANITIZE)
   add_test(NAME sim COMMAND winnow-sim --seeds 301..380)
+  add_test(NAME sim_saves COMMAND winnow-sim-saves 3001 3300)
 else()
   add_test(NAME sim COMMAND winnow-sim --seeds 1..300)
+  add_test(NAME sim_saves COMMAND winnow-sim-saves 1 3000)
 endif()
 add_test(NAME sim_same COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/same.sh" $<TARGET_FILE:winnow-sim>)
-set_tests_properties(sim sim_same PROPERTIES
+set_tests_properties(sim sim_saves sim_same PROPERTIES
   LABELS sim ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
-label_tests(both_builds sim)
+label_tests(both_builds sim sim_saves)
 label_tests(no_sanitizers sim_same)
 
 # The test of the test: the object of the changed file takes the place of the library's.
@@ -41,11 +48,17 @@ foreach(name ${mutants})
     DEPENDS "${source}" mutants.cmake mutate.cmake)
   add_executable(winnow-sim-${name} "${changed}")
   target_compile_options(winnow-sim-${name} PRIVATE -w)
-  target_link_libraries(winnow-sim-${name} PRIVATE sim_objects)
+  if(mutant_${name}_file MATCHES "^agent/saves/")
+    target_link_libraries(winnow-sim-${name} PRIVATE sim_saves_objects)
+    set(seeds 1 1000)
+  else()
+    target_link_libraries(winnow-sim-${name} PRIVATE sim_objects)
+    set(seeds --seeds 1..1000)
+  endif()
   set_target_properties(winnow-sim-${name} PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/tests/bin/mutants")
   add_test(NAME sim_mutant_${name} COMMAND
-    winnow-sim-${name} --seeds 1..1000 --expect-caught ${mutant_${name}_options})
+    winnow-sim-${name} ${seeds} --expect-caught ${mutant_${name}_options})
   set_tests_properties(sim_mutant_${name} PROPERTIES
     LABELS "sim;sim_mutants" ENVIRONMENT "${WINNOW_TEST_ENVIRONMENT}")
 endforeach()

@@ -426,3 +426,48 @@ mutant(first_agent_takes_all coordinator/engine/agents/engine_agent.c
 mutant(no_successor coordinator/pool/pool_response.c
   [==[if (needs_successor(pool, job, str_from(words))) {]==]
   [==[if (false) {]==] --hosts)
+
+# A trial's saves, for winnow-sim-saves. The first six are rules that 0.6.0 had.
+mutant(open_file_empties_the_trial agent/saves/engine/rollback.c
+  [==[cut.scope = rewrites ? ROLLBACK_SAVE : cut.scope;]==]
+  [==[cut.scope = rewrites || cut.scope != ROLLBACK_NOTHING ? ROLLBACK_SAVE : cut.scope;]==])
+
+mutant(buffer_delays_snapshots agent/saves/engine/timing.c
+  [==[has_paused && watch->seen.model_ns > file->model_ns;]==]
+  [==[false;]==])
+
+mutant(failed_link_is_ignored agent/saves/engine/saves.c
+  [==[action->is_running && code != ERR_AGAIN]==]
+  [==[false]==])
+
+mutant(logs_do_not_follow agent/saves/engine/snapshots.c
+  [==[newest.files.len == 0 &&]==]
+  [==[summary.digest == 0 &&]==])
+
+mutant(unlisted_means_removed agent/saves/engine/rollback.c
+  [==[(returns || live.is_incomplete)]==]
+  [==[returns]==])
+
+mutant(snapshots_fill_the_disk agent/saves/engine/running.c
+  [==[event->free_bytes >= needed]==]
+  [==[true]==])
+
+mutant(cut_save_is_stored agent/saves/engine/settling.c
+  [==[.files = rollback->restored]==]
+  [==[.files = { 0 }]==])
+
+mutant(outdated_snapshot_replaces_saves agent/saves/engine/settling.c
+  [==[saves->marks.gap != GAP_AFTER_NEWEST || !cut.has_new_model]==]
+  [==[true]==])
+
+mutant(fallback_drops_snapshots agent/saves/engine/settling.c
+  [==[snapshots_drop_between(saves, saves->inherited, UINT64_MAX);]==]
+  [==[snapshots_go_back(saves, saves->start.snapshot);]==])
+
+mutant(records_are_no_progress agent/saves/engine/running.c
+  [==[now->work_bytes > first->work_bytes]==]
+  [==[false]==])
+
+mutant(rewind_is_not_marked agent/saves/engine/settling.c
+  [==[saves->marks.is_rewinding = true;]==]
+  [==[]==])
