@@ -59,39 +59,35 @@ static const struct {
     const char *tag, *text; /* the text follows the trial's number */
     bool is_urgent;
 } notices[SAVES_NOTICE_NR] = {
-    [SAVES_NOTICE_CUT] = { TAG_SAVES_CUT, "ended during a save, which is discarded, so "
-                                          "it keeps the one before" },
+    /* clang-format off */
+    [SAVES_NOTICE_CUT] = { TAG_SAVES_CUT,
+        "ended during a save, which is discarded; it keeps the save before" },
     [SAVES_NOTICE_NO_SNAPSHOT] = { TAG_SAVES_UNPROTECTED,
-                                   "has no snapshot of its last save, so a crash while "
-                                   "the program overwrites a "
-                                   "checkpoint loses it; a program that writes a new "
-                                   "file and renames it is safe" },
+        "has no snapshot of its last save, so a crash while it overwrites a checkpoint "
+        "loses that; a program that writes a new file and renames it is safe" },
     [SAVES_NOTICE_UNLISTED] = { TAG_SAVES_UNPROTECTED,
-                                "has files that cannot be listed, so it may continue "
-                                "without some; they stay "
-                                "beside its checkpoint directory until it finishes" },
-    [SAVES_NOTICE_NO_LATEST] = { NULL, "has no checkpoint among its files; if it had "
-                                       "saved one, name it in "
-                                       "run.resume_from" },
+        "has files that cannot be listed, so it may continue without some; they stay "
+        "beside its checkpoint directory until it finishes" },
+    [SAVES_NOTICE_NO_LATEST] = { NULL,
+        "has no checkpoint among its files; if it had saved one, name it in "
+        "run.resume_from" },
     [SAVES_NOTICE_SKIPPED_STEP] = { NULL,
-                                    "was interrupted between a save and its "
-                                    "report, so its curve may lack a step",
-                                    true },
+        "was interrupted between a save and its report, so its curve may lack a step",
+        .is_urgent = true },
+    [SAVES_NOTICE_OLDER_FILES] = { TAG_SAVES_CUT,
+        "could not start from its last save, and tries an older one" },
     [SAVES_NOTICE_WITHOUT_FILES] = { TAG_SAVES_UNUSED,
-                                     "failed each time that it was given its earlier "
-                                     "files, and starts without them",
-                                     true },
+        "failed each time that it was given its earlier files, and starts without them",
+        .is_urgent = true },
     [SAVES_NOTICE_STARTED_OVER] = { NULL,
-                                    "did not continue from its earlier files, and "
-                                    "starts again without them; if the "
-                                    "program needs an option to resume, add it as "
-                                    "run.resume",
-                                    true },
+        "did not continue from its earlier files, and starts again without them; if "
+        "the program needs an option to resume, add it as run.resume",
+        .is_urgent = true },
     [SAVES_NOTICE_LOST_BEST] = { TAG_FILES_DISCARDED,
-                                 "saved a best model after resuming although it had "
-                                 "not improved, so that file "
-                                 "may not match its value; the program's checkpoint "
-                                 "must include its best score" },
+        "saved a best model after resuming although it had not improved, so that file "
+        "may not match its value; the program's checkpoint must include its best "
+        "score" },
+    /* clang-format on */
 };
 
 static char *about_trial(const struct trial *trial, const char *what)

@@ -53,9 +53,10 @@ static bool is_large(const struct trial_file *file)
 static void set_date(const char *path, const struct trial_file *file)
 {
     const int64_t ns_per_s = MS_PER_S * NS_PER_MS;
-    const struct timespec times[] = { { .tv_nsec = UTIME_OMIT },
-                                      { file->modified_ns / ns_per_s,
-                                        file->modified_ns % ns_per_s } };
+    const struct timespec modified = { file->modified_ns / ns_per_s,
+                                       file->modified_ns % ns_per_s };
+    /* Many FUSE file systems ignore a request that omits the access time. */
+    const struct timespec times[] = { { .tv_nsec = UTIME_NOW }, modified };
     IGNORE_ERR(utimensat(AT_FDCWD, path, times, AT_SYMLINK_NOFOLLOW),
                "then it looks new");
 }

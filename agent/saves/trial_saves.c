@@ -17,6 +17,8 @@
 
 /* Each one takes over from an attempt or goes back, unless the listing is stale. */
 #define OPENINGS_MAX 10
+/* Of the clock that dates files. */
+#define CLOCK_LAG_MS 50
 
 void trial_saves_init(struct trial_saves *saves,
                       const char *checkpoint_dir,
@@ -203,6 +205,21 @@ enum err_code trial_saves_import(struct trial_saves *saves,
     return is_done ? ERR_OK : err->code;
 }
 
+/* It must be newer than the copy's files, also where times have no fractions. */
+static enum err_code
+write_marker(const struct trial_saves *saves, const char *path, struct err *err)
+{
+    struct str original = str_from(text_or(work_copy_original(saves->copy), ""));
+    struct stat status;
+    enum err_code code = overlay_write(path, original, err);
+    if (code == ERR_OK && saves->copy != NULL && lstat(path, &status) == 0
+        && status.st_mtim.tv_nsec == 0) {
+        clock_sleep_ms(MS_PER_S - clock_wall().ms % MS_PER_S + CLOCK_LAG_MS);
+        code = overlay_write(path, original, err);
+    }
+    return code;
+}
+
 /* The marker is older than the restored files, but counts only once all are there. */
 enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
 {
@@ -212,13 +229,12 @@ enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
                                         .omits_cut = start->is_fallback };
     AUTO_FREE char *starting = fsx_path_join(dir->path, "starting");
     AUTO_FREE char *mark = fsx_path_join(dir->path, TRIAL_FILES_MARK);
-    struct str original = str_from(text_or(work_copy_original(saves->copy), ""));
     replace_text(&dir->roots[PLACE_PROJECT],
                  saves->copy != NULL ? work_copy_dir(saves->copy) : NULL);
     replace_text(&dir->marker, saves->own_marker);
     if (fsx_mkdirs(dir->roots[PLACE_ARTIFACTS], 0777, err) != ERR_OK
         || (dir->marks.failures == 0 && overlay_write(mark, STR_LIT(""), err) != ERR_OK)
-        || overlay_write(starting, original, err) != ERR_OK
+        || write_marker(saves, starting, err) != ERR_OK
         || saves_restore(dir, &given, ~(1u << PLACE_CHECKPOINT), err) != ERR_OK) {
         return err->code;
     }

@@ -13,8 +13,8 @@
 static void begin_rewind(struct saves *saves)
 {
     saves->marks.is_rewinding = true;
-    saves->marks.best_loss =
-        INFINITY; /* its step may be repeated, with another result */
+    /* The best step may be repeated, with another result. */
+    saves->marks.best_loss = INFINITY;
     saves_queue_marks(saves);
 }
 
@@ -112,9 +112,10 @@ static void keep_files(struct saves *saves, uint64_t copy_bytes_max)
 static void take_over(struct saves *saves, struct listing live)
 {
     struct snapshot newest = snapshot_newest(saves);
-    saves->step.is_unfinished = newest.is_unfinished
-                                || save_summary_of(live.files).models
-                                       != save_summary_of(newest.listing.files).models;
+    /* Nothing shows whether a save after the newest snapshot has had its report. */
+    saves->first = save_summary_of(newest.listing.files);
+    saves->start.was_unfinished = newest.is_unfinished;
+    saves->step.is_unfinished = true;
     if (live.is_incomplete) {
         saves_notify(saves, SAVES_NOTICE_UNLISTED);
     }
@@ -175,6 +176,9 @@ static void decide_start(struct saves *saves, trial_files live)
     }
     if (saves->marks.failures > 1 && chosen.number == 0) {
         saves_notify(saves, SAVES_NOTICE_WITHOUT_FILES);
+    }
+    if (chosen.number > 0 && chosen.number < saves->inherited) {
+        saves_notify(saves, SAVES_NOTICE_OLDER_FILES);
     }
     saves->trusted = chosen.number;
     saves->phase = SAVES_READY;

@@ -40,6 +40,9 @@ struct saves_action snapshot_action(const struct saves *saves, uint64_t copy_byt
 {
     trial_files files = saves->rollback.result;
     uint64_t newest = snapshot_newest(saves).number;
+    /* Only a model begins a step, although a buffer that is opened looks like one. */
+    bool has_step = saves->start.was_unfinished
+                    || save_summary_of(files).models != saves->first.models;
     uint64_t bytes = 0;
     for (size_t i = 0; i < files.len; i++) {
         bytes += files.ptr[i]->is_link ? 0 : files.ptr[i]->size;
@@ -49,7 +52,7 @@ struct saves_action snapshot_action(const struct saves *saves, uint64_t copy_byt
         (newest > saves->inherited ? newest : saves->inherited) + 1,
         files,
         .earlier = newest,
-        .is_unfinished = saves->step.is_unfinished,
+        .is_unfinished = saves->step.is_unfinished && has_step,
         .may_copy = bytes <= copy_bytes_max
     };
 }

@@ -266,6 +266,7 @@ enum saves_restart attempt_run(struct world *world, enum fault fault, bool *is_d
     world_trace(world, "exits (%d)", (int)end);
     attempt.actions_left =
         fault == FAULT_ACTION ? (int64_t)rng_below(&world->rng, 12) : -1;
+    attempt.engine.notices = 0; /* the oracle asks about this exit */
     pass_event(&attempt, (struct saves_event){ SAVES_EXITED, .end = end });
     if (attempt.engine.restart == SAVES_RESTART_AHEAD) {
         oracle_went_back(world);

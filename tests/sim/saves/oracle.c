@@ -5,6 +5,8 @@
 
 #include "base/minmax.h"
 
+/* After its report, a step waits 3 s for its best model, which takes some time too. */
+#define STEP_END_MS   5000
 #define SNAPSHOTS_MAX 6
 #define COPIED_MAX    ((uint64_t)1 << 30)
 
@@ -60,6 +62,7 @@ void oracle_step(struct world *world, const struct step *step)
     if (step->kind == STEP_REPORT) {
         oracle->reported[step->epoch] = true;
         oracle->evaluated = step->epoch;
+        oracle->reported_ms = world->now_ms;
     }
     oracle->is_saving |= step->kind == STEP_SAVE_BEGINS;
     if (step->kind == STEP_SAVE_ENDS) {
@@ -82,10 +85,13 @@ void oracle_takes_over_partly(struct world *world)
 {
     const struct disk *disk = &world->disk;
     int epoch = 0;
-    if (disk->snapshots.len > 0) {
-        (void)program_load(&world->habits,
-                           &disk->snapshots.ptr[disk->snapshots.len - 1].files, &epoch);
+    if (disk->snapshots.len == 0
+        || program_load(&world->habits,
+                        &disk->snapshots.ptr[disk->snapshots.len - 1].files, &epoch)
+               == LOAD_FAILS) {
+        epoch = 0;
     }
+    world->oracle.has_stale_file = true;
     lower_floor(&world->oracle, epoch - world->habits.saves_first);
     world->oracle.log_epoch = 0;
     world->oracle.may_mix = world->oracle.may_lack_reports = true;
@@ -120,7 +126,15 @@ void oracle_interrupted(struct world *world, enum fault fault)
                || oracle->completed < oracle->loaded + 2,
            "no notice said that there are no snapshots");
     oracle->has_failed_listing |= fault == FAULT_LISTING;
-    oracle->has_missed_report |= fault == FAULT_LISTING || fault == FAULT_NODE;
+    oracle->has_unfinished_step |=
+        fault == FAULT_LISTING || world->now_ms - oracle->reported_ms < STEP_END_MS;
+    /* Its time makes the snapshot's other files look like the rest of its save. */
+    if (oracle->has_stale_file && oracle->completed == oracle->loaded + 1) {
+        lower_floor(oracle, oracle->loaded);
+        oracle->log_epoch = 0;
+    }
+    /* Without marks, a save of over 3 s gets a snapshot between its files. */
+    oracle->may_mix |= !world->disk.has_marks && habits->write_ms > 1000;
     /* A fallback counts once a poll has seen it train. */
     if (fault == FAULT_NODE && world->disk.marks.failures > 0) {
         lower_floor(oracle, oracle->loaded);
@@ -143,11 +157,11 @@ void oracle_rewind_cut(struct world *world)
 }
 
 /* It repeats the step that lacks its report, or else the last one. A step also stays
- * unfinished if no poll has followed its report. */
+ * unfinished if the attempt ended before it was over. */
 void oracle_went_back(struct world *world)
 {
     lower_floor(&world->oracle, (int)min_i64(world->oracle.evaluated, EPOCHS - 1)
-                                    - world->oracle.has_missed_report);
+                                    - world->oracle.has_unfinished_step);
     world->oracle.log_epoch = 0;
 }
 

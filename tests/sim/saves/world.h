@@ -143,8 +143,9 @@ struct oracle {
     int floor;     /* the next program must continue at least from here */
     int log_epoch; /* the last one in the log, which must follow the trial; 0: unknown
                     */
+    int64_t reported_ms;
     bool is_saving;
-    bool may_mix, has_failed_listing, has_missed_report;
+    bool may_mix, has_failed_listing, has_unfinished_step, has_stale_file;
     bool is_unprotected; /* a notice has said so */
     bool reported[EPOCHS + 1];
     bool may_lack_reports;
