@@ -61,7 +61,7 @@ static const struct {
 } notices[SAVES_NOTICE_NR] = {
     /* clang-format off */
     [SAVES_NOTICE_CUT] = { TAG_SAVES_CUT,
-        "ended during a save, which is discarded; it keeps the save before" },
+        "ended during a save, which is discarded; it keeps an earlier save" },
     [SAVES_NOTICE_NO_SNAPSHOT] = { TAG_SAVES_UNPROTECTED,
         "has no snapshot of its last save, so a crash while it overwrites a checkpoint "
         "loses that; a program that writes a new file and renames it is safe" },
@@ -83,6 +83,9 @@ static const struct {
         "did not continue from its earlier files, and starts again without them; if "
         "the program needs an option to resume, add it as run.resume",
         .is_urgent = true },
+    [SAVES_NOTICE_REPEATED_ROWS] = { TAG_SAVES_UNUSED,
+        "appended the same rows again to a table of its earlier attempt, so its value "
+        "may count them twice; the program must skip them, or overwrite the file" },
     [SAVES_NOTICE_LOST_BEST] = { TAG_FILES_DISCARDED,
         "saved a best model after resuming although it had not improved, so that file "
         "may not match its value; the program's checkpoint must include its best "
@@ -177,12 +180,19 @@ static bool needs_latest(const struct sweep_spec *spec)
 static struct saves_config config_of(const struct trial *trial)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
-    return (struct saves_config){ .pattern = spec->run.resume_from,
-                                  .needs_latest = needs_latest(spec),
-                                  .checks_steps = spec->rules >= 10,
-                                  .has_objective = !spec->no_objective,
-                                  .keeps_best = objective_keeps_best(&spec->objective),
-                                  .gap_step = trial->start.gap_step };
+    struct saves_config config = { .pattern = spec->run.resume_from,
+                                   .needs_latest = needs_latest(spec),
+                                   .checks_steps = spec->rules >= 10,
+                                   .has_objective = !spec->no_objective,
+                                   .keeps_best = objective_keeps_best(&spec->objective),
+                                   .gap_step = trial->start.gap_step };
+    for (size_t i = 0; i < spec->metrics_len; i++) {
+        if (spec->metrics[i].kind >= METRIC_FILE) {
+            vec_push(&config.metric_files,
+                     text_base_name(text_or(spec->metrics[i].text, "")));
+        }
+    }
+    return config;
 }
 
 static void recover_done(uv_work_t *work, int status)

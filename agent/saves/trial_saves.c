@@ -18,7 +18,8 @@
 /* Each one takes over from an attempt or goes back, unless the listing is stale. */
 #define OPENINGS_MAX 10
 /* Of the clock that dates files. */
-#define CLOCK_LAG_MS 50
+#define CLOCK_LAG_MS    50
+#define TABLE_BYTES_MAX ((size_t)64 << 20)
 
 void trial_saves_init(struct trial_saves *saves,
                       const char *checkpoint_dir,
@@ -249,6 +250,25 @@ enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
 
 /* ---- during and after it ---- */
 
+/* Judges by the second and third line, since a program may repeat only a header. */
+static bool repeats_rows(const struct trial_file *file)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(TABLE_BYTES_MAX);
+    if (!trial_file_is_record(file) || file->size >= TABLE_BYTES_MAX
+        || fsx_read_file(file->path, &text, NULL) != ERR_OK) {
+        return false;
+    }
+    char *ends[3] = { strchr(strbuf_cstr(&text), '\n') };
+    for (size_t i = 1; i < ARRAY_LEN(ends) && ends[i - 1] != NULL; i++) {
+        ends[i] = strchr(ends[i - 1] + 1, '\n');
+    }
+    if (ends[2] == NULL) {
+        return false;
+    }
+    AUTO_FREE char *rows = mem_strndup(ends[0], (size_t)(ends[2] - ends[0]) + 1);
+    return strstr(ends[2], rows) != NULL;
+}
+
 bool trial_saves_step(struct trial_saves *saves, struct saves_event event)
 {
     if (!fsx_exists(saves->own_marker)) {
@@ -259,6 +279,11 @@ bool trial_saves_step(struct trial_saves *saves, struct saves_event event)
     struct err err = { 0 };
     event.live = listing_of(&live);
     saves->failure = event.live.is_incomplete ? live.err : saves->failure;
+    bool was_given_files =
+        event.kind == SAVES_EXITED && saves->engine.start.snapshot > 0;
+    for (size_t i = 0; was_given_files && i < live.files.len; i++) {
+        event.repeats_rows |= repeats_rows(live.files.ptr[i]);
+    }
     if (event.kind == SAVES_POLLED
         && fsx_free_bytes(saves->dir.path, &event.free_bytes, NULL) != ERR_OK) {
         event.free_bytes = UINT64_MAX;

@@ -47,6 +47,11 @@ bool trial_file_is_state(const struct trial_file *file)
     return has_own_content(file) && !path_is_log(file->name);
 }
 
+bool trial_file_is_record(const struct trial_file *file)
+{
+    return has_own_content(file) && name_is_record(text_base_name(file->name));
+}
+
 static bool looks_like_model(const struct trial_file *file)
 {
     return file->size >= STAGED_BYTES_MIN || path_is_model(file->name);
@@ -91,7 +96,8 @@ struct save_summary save_summary_of(trial_files files)
         }
         if (!path_is_log(file->name)) {
             add_state(&summary, file);
-        } else if (name_is_record(text_base_name(file->name))) {
+        } else if (trial_file_is_record(file)) {
+            summary.record_bytes += file->size;
             summary.work_bytes += file->size;
         }
     }

@@ -20,6 +20,7 @@ bool path_is_model(const char *path);
 bool path_is_temporary(const char *path);
 
 bool trial_file_is_state(const struct trial_file *file);
+bool trial_file_is_record(const struct trial_file *file);
 bool trial_file_is_model(const struct trial_file *file);
 
 /* The digests cover names, sizes and times, and are 0 without such files. */
@@ -27,6 +28,7 @@ struct save_summary {
     uint64_t digest, models, best_models; /* of closed files */
     uint64_t open_models;
     bool has_open;
+    uint64_t record_bytes;
     uint64_t work_bytes;         /* of state and records */
     int64_t newest_ns, model_ns; /* the newest state, and the newest closed model */
 };

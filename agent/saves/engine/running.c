@@ -24,7 +24,8 @@ void saves_on_started(struct saves *saves, const struct saves_event *event)
 }
 
 /* Programs write logs and settings before they load anything. One without a model may
- * keep its progress in records, in small files, or in a file that stays open. */
+ * keep its progress in records, in small files, or in a file that stays open. One that
+ * has never reported may keep it in records beside a model that it only uses. */
 static bool shows_training(const struct saves *saves)
 {
     const struct save_summary *first = &saves->first;
@@ -32,8 +33,11 @@ static bool shows_training(const struct saves *saves)
     if (saves->progress.reports.count > 0) {
         return true;
     }
-    if (first->models == 0 && saves->start.snapshot > 0
-        && now->work_bytes > first->work_bytes) {
+    bool has_grown =
+        first->models == 0
+            ? now->work_bytes > first->work_bytes
+            : saves->config.gap_step <= 0 && now->record_bytes > first->record_bytes;
+    if (has_grown && saves->start.snapshot > 0) {
         return true;
     }
     return !saves->watch.is_writing

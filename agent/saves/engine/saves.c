@@ -19,6 +19,7 @@ struct saves saves_init(struct saves_config config)
 
 void saves_fini(struct saves *saves)
 {
+    vec_fini(&saves->config.metric_files);
     mem_free(saves->start.latest);
     vec_fini(&saves->watch.files);
     vec_fini(&saves->snapshots);

@@ -77,6 +77,7 @@ struct saves_event {
     uint64_t in_use; /* a snapshot that is being read; 0: none */
     /* SAVES_EXITED: */
     enum saves_end end;
+    bool repeats_rows;  /* a table has its first rows twice */
     bool has_new_state; /* by content, at the top of the checkpoint directory */
 };
 
@@ -119,6 +120,7 @@ enum saves_notice {
     SAVES_NOTICE_OLDER_FILES,
     SAVES_NOTICE_WITHOUT_FILES,
     SAVES_NOTICE_STARTED_OVER,
+    SAVES_NOTICE_REPEATED_ROWS,
     SAVES_NOTICE_LOST_BEST,
     SAVES_NOTICE_NR
 };
@@ -154,6 +156,8 @@ enum saves_phase {
 
 struct saves_config {
     const char *pattern; /* for latest_checkpoint */
+    VEC(const char *)
+    metric_files; /* patterns of their base names; the engine frees the list */
     bool needs_latest;
     bool checks_steps; /* the sweep's rules allow going back for a skipped step */
     bool has_objective, keeps_best;

@@ -5,6 +5,8 @@
 
 #include <math.h>
 
+#include "base/glob.h"
+
 /* Going back without end could keep a trial in short jobs from ever finishing. */
 #define WENT_BACK_MAX 3
 
@@ -157,6 +159,22 @@ static void describe_files(struct saves *saves, trial_files files)
     }
 }
 
+/* Without a checkpoint, they are the curve of a training that starts again. The program
+ * would append to it, or move on to a directory that the sweep does not read. */
+static bool are_only_metrics(const struct saves_config *config, trial_files files)
+{
+    bool has_other_record = false;
+    for (size_t i = 0; i < files.len && !has_other_record; i++) {
+        struct str name = str_from(text_base_name(files.ptr[i]->name));
+        has_other_record = trial_file_is_record(files.ptr[i]);
+        for (size_t k = 0; k < config->metric_files.len; k++) {
+            has_other_record &=
+                !glob_match(str_from(config->metric_files.ptr[k]), name);
+        }
+    }
+    return config->metric_files.len > 0 && !has_other_record;
+}
+
 static void decide_start(struct saves *saves, trial_files live)
 {
     struct snapshot chosen = snapshot_find(saves, snapshot_choose(saves));
@@ -167,6 +185,10 @@ static void decide_start(struct saves *saves, trial_files live)
                               .was_unfinished = chosen.is_unfinished };
     AUTO_VEC trial_files whole = files_without_cut(chosen.listing.files);
     describe_files(saves, start->is_fallback ? whole : chosen.listing.files);
+    if (!start->is_resumed && are_only_metrics(&saves->config, chosen.listing.files)) {
+        start->snapshot = 0;
+        start->adds_resume_args = false;
+    }
     start->can_go_back = start->is_resumed && saves->config.checks_steps
                          && may_go_back(saves)
                          && (saves->snapshots.len > 1
@@ -180,7 +202,7 @@ static void decide_start(struct saves *saves, trial_files live)
     if (chosen.number > 0 && chosen.number < saves->inherited) {
         saves_notify(saves, SAVES_NOTICE_OLDER_FILES);
     }
-    saves->trusted = chosen.number;
+    saves->trusted = start->snapshot;
     saves->phase = SAVES_READY;
 }
 
@@ -293,6 +315,9 @@ void saves_on_exited(struct saves *saves, const struct saves_event *event)
     saves->has_trained |= end == SAVES_SUCCEEDED || event->has_new_state;
     saves_note_training(saves);
     saves->has_saved = has_saved(saves);
+    if (event->repeats_rows && end == SAVES_SUCCEEDED && saves->config.gap_step <= 0) {
+        saves_notify(saves, SAVES_NOTICE_REPEATED_ROWS);
+    }
     if (saves->progress.has_started_over) {
         saves->restart = SAVES_RESTART_STARTED_OVER;
         saves_notify(saves, SAVES_NOTICE_STARTED_OVER);

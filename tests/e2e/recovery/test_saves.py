@@ -19,11 +19,11 @@ is_first = os.environ["WINNOW_ATTEMPT"] == "1"
 RETRIES = {"failed": 2, "oom": 2, "backoff": "0s"}
 
 
-def run(lab, program, status=0, values=(1,), **keys):
+def run(lab, program, status=0, values=(1,), metrics=("output",), **keys):
     lab.write("p/train.py", f"TOP = {lab.folder!r}\n" + HEAD + program)
     lab.write("p/s.yaml", json.dumps({
         "sweep": 1, "name": "s", "command": "python3 train.py {x}", "objective": {"metric": "loss"},
-        "space": {"x": {"choice": values}}, "search": {"sampler": "grid"},
+        "space": {"x": {"choice": values}}, "search": {"sampler": "grid"}, "metrics": metrics,
         "run": {"checkpoint": "auto", **keys}}))
     result = lab.winnow("run", "p/s.yaml", "--slots", "1", "--http", "none", status=status)
     return " ".join((result.out + result.err).split())
@@ -35,7 +35,9 @@ def stored(lab):
 
 def evaluation_repeats_no_item(lab):
     """Its second failure comes after new items, so it is not one to start."""
-    run(lab, """
+    printed = run(lab, """
+if is_first:
+    open("judge.pt", "w").close()
 done = len(open("results.jsonl").readlines()) if "--resume" in sys.argv else 0
 for item in range(done, 6):
     note(item)
@@ -44,6 +46,29 @@ for item in range(done, 6):
 print("loss=1")
 """, resume="--resume", retry=RETRIES)
     equal(lab.lines("done"), list("012345"))
+    assert "twice" not in printed, printed
+
+
+def evaluation_that_cannot_resume_gets_a_warning(lab):
+    printed = run(lab, """
+for item in range(6):
+    print(item, file=open("results.jsonl", "a"))
+    assert item < 3 or not is_first
+print(f"loss={len(open('results.jsonl').readlines())}")
+""", retry=RETRIES)
+    assert "its value may count them twice" in printed, printed
+
+
+def training_without_a_checkpoint_starts_clean(lab):
+    run(lab, """
+directory = f"version_{len(glob.glob('version_*'))}"
+os.mkdir(directory)
+for epoch in range(1, 4):
+    print("loss\\n" * (epoch == 1) + str(epoch), file=open(directory + "/metrics.csv", "a"))
+    assert epoch < 2 or not is_first
+""", metrics=[{"csv": "version_0/metrics.csv"}], resume="--resume", retry=RETRIES)
+    equal([point["value"] for point in lab.json("metrics", "s/0", "loss")], [1, 2, 3])
+    equal(lab.json("show", "s/0")["attempts"], 2)
 
 
 def earlier_log_does_not_keep_a_program_from_running(lab):
@@ -106,6 +131,7 @@ print("loss=1")
     equal(lab.lines("done"), ["False", "False"])
 
 
-main(evaluation_repeats_no_item, earlier_log_does_not_keep_a_program_from_running,
+main(evaluation_repeats_no_item, evaluation_that_cannot_resume_gets_a_warning,
+     training_without_a_checkpoint_starts_clean, earlier_log_does_not_keep_a_program_from_running,
      open_history_costs_no_checkpoint, failed_trial_stores_its_complete_save,
      only_save_is_stored_as_cut, trials_with_a_path_do_not_share_files)
