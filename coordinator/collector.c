@@ -69,7 +69,6 @@ struct collector {
     void *closed_ctx;
 
     bool busy;      /* between a scan and its last entry */
-    bool has_entry; /* … and the scan is over */
     bool finishing; /* the coordinator is closing … */
     bool last_scan; /* … and a scan began after that */
     bool holding;   /* the engine is to assign nothing */
@@ -77,6 +76,7 @@ struct collector {
     struct map_str postponed; /* paths that scans skip for now */
     struct map_str unwanted;  /* paths of files that no run named at the last offer */
     bool bundle_postponed;
+    bool has_entry; /* `busy`, and the scan is over */
 
     /* The job on the pool owns all of these while it runs. */
     uv_work_t job;

@@ -49,9 +49,12 @@ static bool is_last_link(const struct stat *file, struct map_u64 *seen)
     if (S_ISDIR(file->st_mode) || file->st_nlink <= 1) {
         return true;
     }
-    uintptr_t links = (uintptr_t)map_u64_get(seen, file->st_ino) + 1;
-    map_u64_set(seen, file->st_ino, (void *)links);
-    return links == file->st_nlink;
+    size_t *links = map_u64_get(seen, file->st_ino);
+    if (links == NULL) {
+        links = mem_alloc(sizeof *links);
+        map_u64_set(seen, file->st_ino, links);
+    }
+    return ++*links == file->st_nlink;
 }
 
 /* A file counts at its last link. So snapshots count it once, and it does not count if
@@ -70,7 +73,7 @@ uint64_t checkpoint_dir_size(const char *dir, const char *sweep_id)
         blocks +=
             is_last_link(&walk.status, &seen) ? (uint64_t)walk.status.st_blocks : 0;
     }
-    map_u64_fini(&seen);
+    map_u64_destroy_all(&seen, mem_free);
     return blocks * 512;
 }
 

@@ -19,10 +19,10 @@ struct file *tree_find(const tree *files, const char *name)
 
 void tree_remove(tree *files, const char *name)
 {
-    const struct file *file = tree_find(files, name);
-    if (file != NULL) {
-        size_t at = (size_t)(file - files->ptr);
-        vec_remove_at(files, at);
+    for (size_t i = files->len; i-- > 0;) {
+        if (strcmp(files->ptr[i].name, name) == 0) {
+            vec_remove_at(files, i);
+        }
     }
 }
 
