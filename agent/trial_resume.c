@@ -536,8 +536,8 @@ bool trial_resume_save(struct trial *trial)
     uint64_t digest = checkpoint_digest(trial->checkpoint_dir, &top_digest);
     self->event.has_new_state = top_digest != self->first_top_digest;
     if (!trial_saves_step(&self->saves, self->event)) {
-        return trial->project
-               == NULL; /* a later attempt has them, or a cleaner was here */
+        /* A later attempt has the files, or a cleaner was here. */
+        return trial->project == NULL;
     }
     trial->has_saved =
         digest != 0 ? digest != self->first_digest : self->saves.engine.has_saved;
@@ -570,7 +570,10 @@ void trial_resume_protect(const struct trial *trial, struct trial_manifest *mani
             && run_files_find(trial->files, trial->run_id.hex, file->name) != NULL) {
             file->change = FILE_REMOVED;
         }
-        if (file->is_open && trial_file_is_model(file)) {
+        /* Between two saves, a large open file without a model's name is a log. */
+        if (file->is_open && trial_file_is_model(file)
+            && (trial->resume->event.end != SAVES_PAUSED
+                || path_is_model(file->name))) {
             AUTO_FREE char *name = file->name;
             file->name = mem_printf("%s" CUT_SUFFIX, name);
         }
