@@ -102,7 +102,7 @@ def a_checkpoint_of_modified_data_does_not_survive_a_kill(lab):
     run = lab.start("run", path, "--http", "none")
     wait_for("the checkpoint", lambda: lab.lines("saved"))
     # Without a recorded start, the next attempt would begin without a checkpoint anyway.
-    wait_for("the start", lambda: lab.json("trials", "last")[0]["state"] == "running")
+    wait_for("the start", lambda: attempts(lab, 0)[0].get("start_time"))
     run.kill()
     wait_for("the old helper's end", lambda: not process_alive(int(lab.read("saved"))))
     # With nothing to recover, the agent starts the trial at once, as another agent would.
