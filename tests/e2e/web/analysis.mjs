@@ -144,7 +144,9 @@ test("parallel coordinates and the timeline select, too", async () => {
   const end = Math.max(...attempts.map(({ end_time }) => end_time));
   const gaps = starts.slice(1).map((start, i) => start - starts[i]);
   const last = starts[gaps.indexOf(Math.max(...gaps))];
-  await drag(timeline, [0.002, 0.5], [on(last + Math.max(...gaps) / 2, starts[0], end), 0.5]);
+  // This axis has no margin, and the first trial may be narrower than a pixel.
+  const inGap = (last + Math.max(...gaps) / 2 - starts[0]) / (end - starts[0]);
+  await drag(timeline, [inGap, 0.5], [-0.02, 0.5]);
   await page.getByText(/\d+ of 16 trials selected/).waitFor();
   await settled();
   assert.deepEqual(await listed(), attempts.filter(({ start_time }) => start_time <= last)
