@@ -328,6 +328,7 @@ static void handle(void *ctx, struct http_request *request)
         tracking_file(tracking, trial, request);
         return;
     }
+    outputs_catch_up(trial); /* values that it printed before come first */
     enum endpoint_id id = endpoint_find(method, path);
     if (id == EP_NR) {
         http_reject_unrouted(tracking->server, request, has_route);

@@ -166,6 +166,7 @@ static void answer_log(struct trial *trial, struct request *r, struct strbuf *re
     struct str kind = r->field[HELPER_FIELD_KIND];
     trial_speaks(trial);
     if (str_eq_c(kind, "metric")) {
+        outputs_catch_up(trial); /* values that it printed before come first */
         log_metric(trial, r, reply);
     } else if (str_eq_c(kind, "param")) {
         log_note(trial, r, NOTE_PARAM, reply);
@@ -368,9 +369,12 @@ static void on_client(struct poll_source *source)
         fsx_fd_cleanup(&r.fd);
         return;
     }
-    if ((size_t)n > HELPER_REQUEST_MAX) {
+    /* Reading the trial's output uses the same buffer. */
+    AUTO_FREE char *request =
+        (size_t)n <= HELPER_REQUEST_MAX ? mem_dup(agent->io_buf, (size_t)n) : NULL;
+    if (request == NULL) {
         strbuf_addf(&reply, "error: request larger than %u bytes", HELPER_REQUEST_MAX);
-    } else if (!request_split(str_from_n(agent->io_buf, (size_t)n), &r)) {
+    } else if (!request_split(str_from_n(request, (size_t)n), &r)) {
         strbuf_adds(&reply, "error: malformed request");
     } else {
         answer(agent, &r, &reply);
