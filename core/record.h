@@ -132,7 +132,8 @@ struct rec_note {
  *      reported steps decide whether an attempt continues a curve; a heading line
  *      gives its epoch to the lines below it
  *  11  trials with any `run.checkpoint` run in copies, unless the file passes them
- *      {checkpoint_dir}
+ *      {checkpoint_dir}; files may have `run.checkpoint.keep` and `run.epochs`; a
+ *      resumed trial ends where undisturbed ones do; see also sampler_ops.since
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 11u
@@ -293,6 +294,12 @@ struct rec_result {
     double value;
 };
 
+/* The steps of a finished trial's objective, over all attempts that it continued. */
+struct rec_steps {
+    int64_t first, last;
+    int64_t longest; /* from the first step of one attempt to its last; 0: not known */
+};
+
 /* The attempt's end; `state` is what the trial became: final, or TRIAL_QUEUED when it
  * will be tried again. value/step are the trial's objective when state is finished or
  * pruned. */
@@ -319,6 +326,7 @@ struct rec_ended {
     bool has_value;
     double value;
     int64_t step;
+    struct rec_steps steps;
     int32_t exit_status;
     uint32_t signal;
     int64_t start_ms; /* wall clock of the agent; 0: the program never started */

@@ -82,7 +82,8 @@ struct sampler_ops {
      * that is not known. May be NULL: the sampler's name says it all. */
     void (*explain)(const struct space *space, uint64_t cursor, struct strbuf *out);
 
-    /* What the name means in sweeps that began before SWEEP_RULES 3; NULL: the same. */
+    /* In sweeps that began before these SWEEP_RULES, the name means `previous`. */
+    uint32_t since;
     const struct sampler_ops *previous;
 };
 

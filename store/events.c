@@ -43,6 +43,7 @@ enum event_flags {
     EVENT_GPU_WAS_BUSY = 1u << 19,
     EVENT_OTHER_GPUS = 1u << 27,
     EVENT_SUBMITTED = 1u << 30,
+    EVENT_HAS_STEPS = EVENT_SUBMITTED, /* no kind of record has both */
 };
 
 struct codec {
@@ -353,6 +354,13 @@ static void ended(struct codec *c, struct rec_ended *r)
     FLAG(OTHER_GPUS, has_other_gpus);
     if (has_other_gpus) {
         U64(r->gpu_mask);
+    }
+    bool has_steps = r->steps.longest != 0;
+    FLAG(HAS_STEPS, has_steps);
+    if (has_steps) {
+        I64(r->steps.first);
+        I64(r->steps.last);
+        I64(r->steps.longest);
     }
     results(c, &r->results, &r->results_len);
 }

@@ -280,6 +280,7 @@ struct trial {
     double forecast;     /* … this value of the objective */
     double value;
     int64_t step;
+    struct rec_steps steps; /* of its own run, once that has finished */
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
     struct joined *joined;       /* NULL: no attempt can continue earlier ones */
@@ -451,7 +452,8 @@ struct sweep {
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct durations durations;
-    struct map_str names;     /* metric names reported so far, bounded */
+    uint32_t lengthened;  /* finished runs with more steps than any of their attempts */
+    struct map_str names; /* metric names reported so far, bounded */
     struct map_u64 earlier;   /* trial << 32 | attempt → struct agent, except for each
                                  trial's newest attempt */
     struct map_str asked;     /* parameters as trials asked for them → struct space */

@@ -50,6 +50,10 @@ void spec_read_checkpoint(struct spec_item item, struct sweep_spec *spec)
     }
     struct spec_map map = spec_map(item);
     read_checkpoint_path(spec_key(&map, "path"), run);
+    spec_bool(spec_key(&map, "keep"), &run->keeps_checkpoint_dir);
+    if (run->keeps_checkpoint_dir) {
+        spec_needs_agent(spec, 11, "sweeps with 'run.checkpoint.keep'");
+    }
     spec_map_end(&map);
 }
 
@@ -62,7 +66,7 @@ void spec_print_checkpoint(const struct sweep_spec *spec, struct strbuf *out)
     } else if (spec->run.checkpoint == CHECKPOINT_PATH) {
         strbuf_adds(out, "{path: ");
         spec_print_text(spec->run.checkpoint_path, out);
-        strbuf_addc(out, '}');
+        strbuf_adds(out, spec->run.keeps_checkpoint_dir ? ", keep: true}" : "}");
     }
 }
 
@@ -117,6 +121,28 @@ void spec_print_resume_from(const struct sweep_spec *spec, struct strbuf *out)
 {
     if (spec->run.resume_from != NULL) {
         spec_print_text(spec->run.resume_from, out);
+    }
+}
+
+void spec_read_epochs(struct spec_item item, struct sweep_spec *spec)
+{
+    if (item.node == NULL || spec->space == NULL) {
+        return;
+    }
+    int32_t index = space_find(spec->space, text_or(item.node->text, ""));
+    if (index >= 0) {
+        spec->run.epochs_param = (uint32_t)index + 1;
+    } else {
+        spec_u32(item, 1, UINT32_MAX, &spec->run.epochs);
+    }
+}
+
+void spec_print_epochs(const struct sweep_spec *spec, struct strbuf *out)
+{
+    if (spec->run.epochs_param > 0) {
+        spec_print_text(spec->space->params[spec->run.epochs_param - 1].name, out);
+    } else if (spec->run.epochs > 0) {
+        strbuf_addf(out, "%u", spec->run.epochs);
     }
 }
 

@@ -35,9 +35,9 @@ struct spec_reader {
     const char *source; /* the file's name, for messages */
     struct str text;    /* its bytes, to find columns inside a scalar; may be empty */
     struct spec_faults *faults;
-    bool old_rules;           /* see struct space */
-    bool previous_algorithms; /* before SWEEP_RULES 3, see sampler_ops.previous */
-    uint32_t rules;           /* SWEEP_RULES that decide the spelling of values */
+    bool old_rules;                /* see struct space */
+    const uint32_t *sampler_rules; /* see sampler_ops.since; NULL: the newest */
+    uint32_t rules;                /* SWEEP_RULES that decide the spelling of values */
     const struct input_list *inputs; /* that templates may name; may be NULL */
     struct spec_trace *trace;        /* see spec_schema.h; may be NULL */
 };

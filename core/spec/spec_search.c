@@ -121,7 +121,9 @@ void spec_read_search(struct spec_item item,
     if (ops == NULL || spec->space == NULL) {
         return;
     }
-    ops = item.r->previous_algorithms && ops->previous != NULL ? ops->previous : ops;
+    while (item.r->sampler_rules != NULL && *item.r->sampler_rules < ops->since) {
+        ops = ops->previous;
+    }
     preset_search(spec, ops);
     spec->seed = spec_default_seed(spec->name != NULL ? spec->name : "");
     spec_read_options(

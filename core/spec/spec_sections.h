@@ -70,9 +70,9 @@ spec_print_fn spec_print_count, spec_print_target, spec_print_gain,
 
 /* spec_checkpoint.c */
 spec_read_fn spec_read_checkpoint, spec_read_resume, spec_read_resume_from,
-    spec_read_save_signal;
+    spec_read_epochs, spec_read_save_signal;
 spec_print_fn spec_print_checkpoint, spec_print_resume, spec_print_resume_from,
-    spec_print_save_signal;
+    spec_print_epochs, spec_print_save_signal;
 
 /* spec_stop.c */
 void spec_read_stop(struct spec_item item,

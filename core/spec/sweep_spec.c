@@ -298,7 +298,7 @@ static enum err_code parse(const struct sweep_spec_input *input,
                                    .text = str_from(text),
                                    .faults = &faults,
                                    .old_rules = rules < 2,
-                                   .previous_algorithms = rules < 3,
+                                   .sampler_rules = &rules,
                                    .rules = rules,
                                    .trace = trace,
                                    .inputs = &spec->inputs };

@@ -108,6 +108,9 @@ struct run_options {
     enum checkpoint_kind checkpoint;
     char *checkpoint_path; /* as in the file, absolute or relative to its folder; NULL
                               unless CHECKPOINT_PATH */
+    bool keeps_checkpoint_dir; /* it is the program's output, and outlives the trial */
+    uint32_t epochs;           /* of a whole training; 0: not stated, or … */
+    uint32_t epochs_param;     /* … 1 + the index of the parameter that has them */
     struct command_template *resume; /* appended when resuming; NULL: nothing */
     char *resume_from; /* a pattern for {latest_checkpoint}; NULL: any saved model */
     int save_signal;   /* makes the program save before it is interrupted; 0: none */

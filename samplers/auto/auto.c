@@ -321,5 +321,6 @@ const struct sampler_ops sampler_auto = {
     .learns = true,
     .suggest = auto_suggest,
     .explain = auto_explain,
+    .since = 3,
     .previous = &previous_auto,
 };

@@ -320,5 +320,6 @@ const struct sampler_ops sampler_gp = {
     .options = options,
     .options_len = ARRAY_LEN(options),
     .suggest = gp_suggest,
+    .since = 3,
     .previous = &previous_gp,
 };
