@@ -52,13 +52,30 @@ static void log_write(struct trial *trial, const char *bytes, size_t n)
     trial_log_append(&trial->log, bytes, n, trial->agent->peer == 0);
 }
 
-/* A line of winnow's own between those of the program, whose last may have no end. */
+/* Ends the log's last line, unless `writer` goes on with it. */
+static void log_end_line(struct trial *trial, const struct output *writer)
+{
+    for (size_t i = 0; i < ARRAY_LEN(trial->outputs); i++) {
+        if (trial->outputs[i].cut && &trial->outputs[i] != writer) {
+            trial->outputs[i].cut = false;
+            log_write(trial, "\n", 1);
+        }
+    }
+}
+
+static void output_log(struct output *output, const char *bytes, size_t n)
+{
+    if (n > 0) {
+        log_end_line(output->trial, output);
+        log_write(output->trial, bytes, n);
+        output->cut = bytes[n - 1] != '\n';
+    }
+}
+
 static void log_say(struct trial *trial, const char *text)
 {
-    bool is_open = trial->outputs[0].cut || trial->outputs[1].cut;
-    AUTO_FREE char *line = mem_printf("%swinnow: %s\n", is_open ? "\n" : "", text);
-    trial->outputs[0].cut = false;
-    trial->outputs[1].cut = false;
+    AUTO_FREE char *line = mem_printf("winnow: %s\n", text);
+    log_end_line(trial, NULL);
     log_write(trial, line, strlen(line));
 }
 
@@ -127,17 +144,16 @@ static void partial_flush(struct output *output, bool at_end, int64_t time_ms)
     struct strbuf *partial = &output->partial;
     if (partial->len > 0) {
         line_read(output, partial_unread(output), time_ms);
-        log_write(output->trial, partial->ptr, partial->len);
+        output_log(output, partial->ptr, partial->len);
     }
     output->skipping = !at_end && partial->len > 0;
-    output->cut = partial->len > 0;
     partial_reset(output);
 }
 
 /* Makes room by writing what was drawn over to the log. */
 static void partial_write_drawn(struct output *output)
 {
-    log_write(output->trial, output->partial.ptr, output->drawn);
+    output_log(output, output->partial.ptr, output->drawn);
     strbuf_consume(&output->partial, output->drawn);
     output->drawn = 0;
 }
@@ -176,9 +192,9 @@ static void lines_read(struct output *output, struct str text, int64_t time_ms)
             strbuf_add(&output->partial, line.ptr, line.len);
             line_read(output, partial_unread(output), time_ms);
             strbuf_addc(&output->partial, '\n');
-            log_write(output->trial, output->partial.ptr, output->partial.len);
+            output_log(output, output->partial.ptr, output->partial.len);
             partial_reset(output);
-            log_write(output->trial, rest.ptr, rest.len);
+            output_log(output, rest.ptr, rest.len);
         } else {
             line_read(output, line, time_ms);
         }
@@ -195,7 +211,7 @@ static void chunk_read(struct output *output, struct str chunk, int64_t time_ms)
     struct str lines = str_sub(chunk, 0, whole);
     struct str rest = str_sub(chunk, whole, chunk.len);
     if (output->partial.len == 0) {
-        log_write(output->trial, lines.ptr, lines.len);
+        output_log(output, lines.ptr, lines.len);
     }
     lines_read(output, lines, time_ms);
     if (output->partial.len + rest.len > LINE_BYTES_MAX && output->drawn > 0) {

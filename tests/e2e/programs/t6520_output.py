@@ -50,6 +50,13 @@ def whole_lines(lab):
     equal(len(got), 2 * lines + 1)
 
 
+def line_without_end(lab):
+    """The other stream does not continue it."""
+    script = "echo value=1; printf out; exec >&-; sleep 0.3; echo err >&2"
+    lab.winnow("run", lab.write("s.yaml", grid("open", 1, 1, script)))
+    equal(sorted(lab.winnow("logs", "last/0").out.splitlines()), ["err", "out", "value=1"])
+
+
 CHATTY = """
 import sys
 for step in range(1, 20001):
@@ -203,4 +210,4 @@ def many_names_first(lab):
 
 main(line_by_line, flushing_is_the_users, held_back, one_line_for_hours, unclear_numbers,
      objective_in_a_sentence, many_names_first, flood, long_lines_and_garbage, whole_lines,
-     many_that_never_stop, program_without_libc)
+     line_without_end, many_that_never_stop, program_without_libc)
