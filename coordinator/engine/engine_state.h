@@ -97,7 +97,8 @@ struct attempt {
     uint64_t limits_sent; /* digest of the limits pushed last */
     struct mono since;    /* it was given out then; 0: before the coordinator began */
     bool steps_counted;   /* from its last report, while that is evaluated */
-    uint32_t size;        /* slots that it blocks, at least 1 */
+    int64_t last_step; /* likewise: later points do not count (overrun.h); 0: all do */
+    uint32_t size;     /* slots that it blocks, at least 1 */
 };
 
 /* Ends that a retry limit counts; index of trial.retries. */
@@ -452,8 +453,8 @@ struct sweep {
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct durations durations;
-    uint32_t lengthened;  /* finished runs with more steps than any of their attempts */
-    struct map_str names; /* metric names reported so far, bounded */
+
+    struct map_str names;     /* metric names reported so far, bounded */
     struct map_u64 earlier;   /* trial << 32 | attempt → struct agent, except for each
                                  trial's newest attempt */
     struct map_str asked;     /* parameters as trials asked for them → struct space */

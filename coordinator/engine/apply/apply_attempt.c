@@ -432,6 +432,7 @@ static enum err_code apply_ended(struct engine *engine,
         standby_set(&trial->sweep->stopping.standby, trial->number, rung);
     }
     if (code == ERR_OK && ended->has_value) {
+        trial->steps = ended->steps;
         trial_set_more(trial, ended->results, ended->results_len);
         trial_set_value(trial, ended->value, ended->step);
         keep_rank(trial);

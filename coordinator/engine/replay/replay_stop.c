@@ -117,11 +117,13 @@ static void tell_surplus(const struct replay_stop *stop,
 
 /* ---- the verdict as records ---- */
 
+/* The stop of an overrun has no rule. */
 static bool is_of_rule(const struct record *record)
 {
+    const struct rec_stop_requested *stop = &record->as.stop_requested;
     return record->kind == REC_RUNG
-           || (record->kind == REC_STOP_REQUESTED
-               && record->as.stop_requested.reason == STOP_PRUNED);
+           || (record->kind == REC_STOP_REQUESTED && stop->reason == STOP_PRUNED
+               && (stop->by_agent || stop->verdict.rule != NULL));
 }
 
 /* The verdict's entry `stop->next` as it should be stored. */

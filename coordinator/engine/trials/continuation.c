@@ -208,9 +208,13 @@ bool attempt_result(const struct attempt *attempt,
         return true;
     }
     if (joined != NULL && (joined->has_directory || trial->resumed)) {
-        return joined_value(i == 0 ? joined : &joined->more[i - 1], of,
-                            joined->steps_counted || attempt->steps_counted, value_out,
-                            step_out);
+        const struct joined *result = i == 0 ? joined : &joined->more[i - 1];
+        /* Another result may have been reported only at the end. */
+        return (attempt->last_step > 0
+                && joined_value_at(result, of, attempt->last_step, value_out, step_out))
+               || joined_value(result, of,
+                               joined->steps_counted || attempt->steps_counted,
+                               value_out, step_out);
     }
     return attempt_told(attempt, i, value_out, step_out);
 }

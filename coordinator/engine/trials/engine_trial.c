@@ -21,6 +21,7 @@
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/overrun.h"
 #include "coordinator/engine/trials/whole_job.h"
 #include "core/cause.h"
 #include "core/tracking/endpoint.h"
@@ -337,6 +338,10 @@ static void judge_end(const struct engine *engine,
         ended->end = END_PRUNED;
         /* fall through */
     case END_PRUNED:
+        if (attempt->last_step > 0 && result_missing(attempt, &ended->value) == NULL) {
+            judge_exit(engine, attempt, ended, cause); /* it has done all its steps */
+            return;
+        }
         ended->state = TRIAL_PRUNED;
         ended->standby = attempt_may_return(attempt);
         ended->has_value = objective_so_far(attempt, &ended->value, &ended->step)
@@ -499,6 +504,7 @@ static void end_attempt(struct engine *engine,
     continuation_see_end(engine, attempt, &ended, effects);
     engine_learn_space(engine, attempt, &ended, &why, effects);
     judge_gap(attempt, &ended, &why, &gap);
+    overrun_see_end(engine, attempt, &ended, &gap, effects);
     judge_whole_job(engine, attempt, &ended, &why);
     double value = 0;
     const char *missing =
@@ -534,6 +540,9 @@ static void end_attempt(struct engine *engine,
     }
     engine_emit(engine, effects, &record); /* attempt is gone now */
     agent_review_places(engine, agent);
+    if (ended.steps.longest > 0) {
+        overrun_review(engine, sweep, effects);
+    }
     keep_decide(engine, trial, effects);
     engine_run_over(engine, trial, retried, effects);
 
@@ -653,6 +662,7 @@ static void take_fresh(struct engine *engine,
         continuation_see_points(engine, attempt, &points, effects);
         int64_t behind = trial_last_step(trial);
         keep_points(engine, trial, report->key, points, effects);
+        overrun_see_points(engine, attempt, effects);
         engine_judge(engine, attempt, behind, report->judged, effects);
     }
     if (report->notes.len > fresh.note_from) {

@@ -285,7 +285,8 @@ best_add(struct joined_part *part, enum objective_read read, int64_t step, doubl
 }
 
 /* Points may arrive twice, or out of order. */
-static void recent_add(struct joined_part *part, struct joined_point point)
+static void
+recent_add(struct joined_part *part, struct joined_point point, bool keeps_all)
 {
     size_t at = part->recent.len;
     while (at > 0 && part->recent.ptr[at - 1].seq > point.seq) {
@@ -298,7 +299,7 @@ static void recent_add(struct joined_part *part, struct joined_point point)
     struct joined_point *all = part->recent.ptr;
     memmove(all + at + 1, all + at, (part->recent.len - 1 - at) * sizeof *all);
     all[at] = point;
-    if (part->recent.len > READ_WINDOW_MAX) {
+    if (part->recent.len > READ_WINDOW_MAX && !keeps_all) {
         part->recent.len--;
         memmove(all, all + 1, part->recent.len * sizeof *all);
     }
@@ -322,8 +323,9 @@ void joined_add(struct joined *joined,
         part->last = point.value;
     }
     part->any = true;
-    if (read > READ_MEAN) {
-        recent_add(part, point);
+    bool is_later = part != joined->parts.ptr;
+    if (read > READ_MEAN || (read == READ_LAST && is_later)) {
+        recent_add(part, point, is_later);
     } else if (read != READ_LAST && !isnan(point.value)) {
         best_add(part, read, point.step, point.value);
     }
@@ -356,6 +358,17 @@ struct walk {
     size_t recent_len;
 };
 
+/* Returns whether the point counts. The first one that does is the history's last. */
+static bool walk_last(struct walk *walk, struct joined_best point)
+{
+    bool counts = !walk->limited || point.step < walk->limit;
+    if (counts && !walk->any) {
+        walk->any = true;
+        walk->last = point;
+    }
+    return counts;
+}
+
 static void walk_part(struct walk *walk, const struct joined_part *part, bool replaces)
 {
     size_t below = walk->limited ? best_at(part, walk->limit) : part->best.len;
@@ -366,14 +379,11 @@ static void walk_part(struct walk *walk, const struct joined_part *part, bool re
         && part->best.ptr[below].step == walk->limit) {
         below++;
     }
-    if (!walk->any) { /* nothing is above it: all of it counts */
-        walk->any = true;
-        walk->last = (struct joined_best){ part->last_step, part->last };
-    }
+    walk_last(walk, (struct joined_best){ part->last_step, part->last });
     for (size_t i = part->recent.len; i-- > 0 && walk->recent_len < READ_WINDOW_MAX;) {
-        if (!walk->limited || part->recent.ptr[i].step < walk->limit) {
-            walk->recent[READ_WINDOW_MAX - ++walk->recent_len] =
-                part->recent.ptr[i].value;
+        const struct joined_point *point = &part->recent.ptr[i];
+        if (walk_last(walk, (struct joined_best){ point->step, point->value })) {
+            walk->recent[READ_WINDOW_MAX - ++walk->recent_len] = point->value;
         }
     }
     if (below > 0) {
@@ -389,17 +399,16 @@ static void walk_part(struct walk *walk, const struct joined_part *part, bool re
     }
 }
 
-bool joined_value(const struct joined *joined,
-                  const struct objective *objective,
-                  bool steps_counted,
-                  double *value_out,
-                  int64_t *step_out)
+static bool walk_value(const struct joined *joined,
+                       struct walk walk,
+                       bool steps_counted,
+                       double *value_out,
+                       int64_t *step_out)
 {
-    struct walk walk = { .read = objective_reads(objective) };
     size_t at = joined->parts.len;
     bool resumed = at > 0 && joined->parts.ptr[at - 1].resumed;
     bool inexact = joined->keeps_best && steps_counted;
-    for (size_t i = 0; i < at && joined->keeps_best; i++) {
+    for (size_t i = 0; i < at && joined->keeps_best && !walk.limited; i++) {
         walk.keeps_limit |= joined->parts.ptr[i].shares_steps;
     }
     for (bool more = at > 0; more; more = resumed && at > 0) {
@@ -407,7 +416,7 @@ bool joined_value(const struct joined *joined,
         walk_part(&walk, part,
                   !inexact && !restarts_steps(joined, part, steps_counted));
     }
-    if (!walk.any) {
+    if (!walk.any && !walk.any_best) {
         return false;
     }
     struct joined_best found =
@@ -419,6 +428,28 @@ bool joined_value(const struct joined *joined,
     *value_out = found.value;
     *step_out = found.step;
     return true;
+}
+
+bool joined_value(const struct joined *joined,
+                  const struct objective *objective,
+                  bool steps_counted,
+                  double *value_out,
+                  int64_t *step_out)
+{
+    struct walk walk = { .read = objective_reads(objective) };
+    return walk_value(joined, walk, steps_counted, value_out, step_out);
+}
+
+bool joined_value_at(const struct joined *joined,
+                     const struct objective *objective,
+                     int64_t last_step,
+                     double *value_out,
+                     int64_t *step_out)
+{
+    struct walk walk = { .read = objective_reads(objective),
+                         .limited = true,
+                         .limit = last_step + 1 };
+    return walk_value(joined, walk, false, value_out, step_out);
 }
 
 /* ---- gaps ---- */

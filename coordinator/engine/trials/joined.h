@@ -7,11 +7,12 @@
  * that is known to have started over (continuation.c).
  *
  * With `run.checkpoint` it is kept until a trial finishes or is pruned, and otherwise
- * only while the trial runs or is interrupted. An attempt costs about 100 bytes. If the
- * objective is the minimum or maximum over all steps, it also stores up to
- * JOINED_BEST_MAX points that improved on all lower steps. Beyond that, older points
- * are downsampled: a resume from far back may then find a value slightly worse than the
- * best one below its first step, but never one that was not reported.
+ * only while the trial runs or is interrupted. The first attempt costs about 100 bytes,
+ * and later ones keep their points. If the objective is the minimum or maximum over all
+ * steps, it also stores up to JOINED_BEST_MAX points that improved on all lower steps.
+ * Beyond that, older points are downsampled: a resume from far back may then find a
+ * value slightly worse than the best one below its first step, but never one that was
+ * not reported.
  *
  * A lost attempt may have saved checkpoints beyond the points that arrived, even while
  * later attempts ran. joined_gap finds the missing steps that the value depends on.
@@ -69,8 +70,10 @@ struct joined_part {
     int64_t last_step;           /* of the point numbered last */
     uint64_t last_seq;
     double last;
-    VEC(struct joined_best) best;    /* by step, each better than all before */
-    VEC(struct joined_point) recent; /* for a trailing mean: the last ones, by seq */
+    VEC(struct joined_best) best; /* by step, each better than all before */
+    VEC(struct joined_point)
+    recent; /* by seq: all of a later attempt, and the last
+ones of the first for a trailing mean */
 };
 
 struct joined {
@@ -142,6 +145,13 @@ bool joined_value(const struct joined *joined,
                   bool steps_counted,
                   double *value_out,
                   int64_t *step_out);
+
+/* The same without the points after a step that the first attempt did not pass. */
+bool joined_value_at(const struct joined *joined,
+                     const struct objective *objective,
+                     int64_t last_step,
+                     double *value_out,
+                     int64_t *step_out);
 
 /* Points that a result depends on and that may have been lost. */
 struct joined_gap {

@@ -6,6 +6,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/overrun.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
 
@@ -39,7 +40,7 @@ bool attempt_discards_files(const struct attempt *attempt)
     const struct sweep *sweep = attempt->trial->sweep;
     const struct sweep_spec *spec = sweep->spec;
     if (attempt->stop != STOP_PRUNED || attempt_may_return(attempt)
-        || sweep->best == NULL) {
+        || sweep->best == NULL || attempt_overruns(attempt)) {
         return false;
     }
     uint32_t kept = trials_kept(sweep);
@@ -294,7 +295,8 @@ void keep_forward_warnings(struct engine *engine,
                                          TAG_FILES_REPEATED,  TAG_FILES_REUSABLE,
                                          TAG_FILES_REPLACED,  TAG_FILES_LINKED,
                                          TAG_FILES_CHANGED,   TAG_SAVES_UNPROTECTED,
-                                         TAG_SAVES_CUT,       TAG_SAVES_UNUSED };
+                                         TAG_SAVES_CUT,       TAG_SAVES_UNUSED,
+                                         TAG_SAVES_OVERRUN };
     struct sweep *sweep = trial->sweep;
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];
