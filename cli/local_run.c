@@ -168,6 +168,16 @@ static void print_warnings(struct local *local, json_t *owned_texts)
     }
 }
 
+static void print_notices(struct local *local)
+{
+    json_t *notices = json_object_get(local->command.workers.status, "notices");
+    for (size_t i = 0; i < json_array_size(notices) && !local->config->quiet; i++) {
+        progress_clear(&local->progress);
+        output_say("%s", json_string_value(json_array_get(notices, i)));
+    }
+    json_array_clear(notices);
+}
+
 static void report_to_driver(struct local *local)
 {
     const json_t *sweep = start_own_sweep(&local->command.workers);
@@ -209,6 +219,7 @@ static void on_status(void *ctx)
     if (workers->end >= LOCAL_END_FINISH) {
         return;
     }
+    print_notices(local);
     if (!local->config->once) {
         print_warnings(local, live_warnings_poll(&local->warnings, local->config->home,
                                                  local->sweep_id, clock_mono()));

@@ -223,6 +223,8 @@ void coordinator_log(const struct coordinator *c,
     coordinator_log((c), (level), (event), __VA_ARGS__)
 /* The same for a sentence that is meant for the commands of one holder. */
 void coordinator_warn(const struct coordinator *c, uint64_t holder, const char *text);
+/* The same for progress, which `--quiet` hides. */
+void coordinator_notice(const struct coordinator *c, uint64_t holder, const char *text);
 
 /* ---- dispatch.c ---- */
 

@@ -215,6 +215,9 @@ static void effect_run(struct coordinator *c, struct effect *effect)
     case FX_WARN:
         coordinator_warn(c, effect->holder, effect->as.warning);
         return;
+    case FX_NOTICE:
+        coordinator_notice(c, effect->holder, effect->as.warning);
+        return;
     case FX_HELD:
         holds_publish(c, &effect->as.held);
         return;

@@ -247,20 +247,28 @@ void hold_put_warnings(struct hold *hold, json_t *response)
 {
     json_t *lines = json_array();
     json_t *texts = json_array();
+    json_t *notices = json_array();
     for (size_t i = 0; i < json_array_size(hold->warnings); i++) {
         const json_t *warning = json_array_get(hold->warnings, i);
+        if (json_str(warning, "line") == NULL) {
+            json_push(notices, json_utf8(json_text(warning, "text")));
+            continue;
+        }
         json_push(lines, json_utf8(json_text(warning, "line")));
         json_push(texts, json_utf8(json_text(warning, "text")));
     }
     json_put(response, "warnings", lines);
     json_put(response, "warning_texts", texts);
+    json_put(response, "notices", notices);
     json_array_clear(hold->warnings);
 }
 
+/* A notice has no `line`. */
 static void add_warning(const struct hold *hold, const char *line, const char *text)
 {
     if (json_array_size(hold->warnings) < WARNINGS_MAX) {
-        json_t *warning = json_object_with("line", line);
+        json_t *warning = json_object();
+        json_put_optional(warning, "line", line);
         json_put_optional(warning, "text", text);
         json_push(hold->warnings, warning);
     }
@@ -323,6 +331,14 @@ void coordinator_warn(const struct coordinator *c, uint64_t holder, const char *
         mem_printf("warning text=%s", log_quote(str_from(text), quoted, sizeof quoted));
     pass_on_warning(c, &holder, line, text);
     write_line(c, LOG_LEVEL_WARN, line);
+}
+
+void coordinator_notice(const struct coordinator *c, uint64_t holder, const char *text)
+{
+    char quoted[1024];
+    pass_on_warning(c, &holder, NULL, text);
+    COORDINATOR_LOG(c, LOG_LEVEL_INFO, "notice", "text=%s",
+                    log_quote(str_from(text), quoted, sizeof quoted));
 }
 
 /* ---- time ---- */

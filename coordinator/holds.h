@@ -84,7 +84,8 @@ struct hold *holds_acting_for(struct coordinator *c, uint64_t holder);
 /* Copies the fields of the setting from those of an `attach` request. */
 void hold_set_strings(struct hold *hold, json_t *strings_taken);
 /* Moves its warnings to the response: "warnings" has lines of the log, and
- * "warning_texts" the sentence to print instead of each, or "". */
+ * "warning_texts" the sentence to print instead of each, or "". "notices" has the
+ * sentences of coordinator_notice. */
 void hold_put_warnings(struct hold *hold, json_t *response);
 
 /* ---- requests/hold.c ---- */

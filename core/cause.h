@@ -29,6 +29,9 @@
     X(CAUSE_SELF_PRUNED, "self_pruned", REC_ENDED, START, "pruned by the program") \
     X(CAUSE_NO_SPACE, "no_space", REC_ENDED, START, \
       "it failed while the agent's disk was full or over quota") \
+    X(CAUSE_JOB_PREEMPTED, "job_preempted", REC_ENDED, START, "its job was preempted") \
+    X(CAUSE_JOB_TIME_LIMIT, "job_time_limit", REC_ENDED, START, \
+      "its job reached its time limit") \
     X(CAUSE_DENIED, "denied", REC_MODEL, ANYWHERE, \
       "permission denied", "you have no access") \
     X(CAUSE_NO_VERSION, "no_version", REC_MODEL, ANYWHERE, "got no version") \

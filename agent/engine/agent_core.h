@@ -243,6 +243,7 @@ struct agent_ev_exited {
     bool kill_sent;  /* KILL did */
     bool signalled;  /* somebody else signalled all processes around it */
     bool preempted;  /* … or may have: the batch system has preempted its job */
+    bool job_ends;   /* the agent shuts down for its job's time limit */
     bool files_lost; /* what it wrote was removed, or there was no time to capture it */
     bool resumable;  /* it has a checkpoint directory */
     bool self_pruned;    /* the program logged that state, or followed advice to stop */

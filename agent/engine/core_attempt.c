@@ -527,7 +527,9 @@ void on_exited(struct agent_core *core,
     } else if (attempt->stop != ATTEMPT_STOP_NONE
                && (ev->term_sent || ev->kill_sent || ev->signalled || ev->unknown)) {
         ended->end = end_of_stop(attempt->stop);
-        ending.cause = mem_strdup(attempt->stop_cause);
+        ending.cause = mem_strdup(ended->end == END_PREEMPTED && ev->job_ends
+                                      ? cause_text(CAUSE_JOB_TIME_LIMIT)
+                                      : attempt->stop_cause);
         limits_ended(&attempt->limits, &ending);
     } else if (ev->restart != NULL) {
         ended->end = END_CANCELLED; /* which uses no retry */

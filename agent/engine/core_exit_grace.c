@@ -10,6 +10,7 @@
 #include "agent/engine/agent_core_internal.h"
 
 #include "base/mem.h"
+#include "core/cause.h"
 
 static void
 ending_change(struct ending *ending, enum attempt_end end, const char *cause)
@@ -42,7 +43,7 @@ bool exit_grace_begin(struct agent_core *core,
     bool explained = ending->ended.log_actions != 0 && ending->ended.end != END_EXITED;
     if (ev->signalled && !explained) {
         ending_change(&attempt->provisional, END_PREEMPTED,
-                      ev->preempted ? "its job was preempted"
+                      ev->preempted ? cause_text(CAUSE_JOB_PREEMPTED)
                                     : "all processes of its job were signalled");
     }
     attempt->limit_at = NEVER;

@@ -181,6 +181,24 @@ static void say_plain(struct progress *progress,
     progress->best_said = view->best;
 }
 
+/* Whether it differs from the recent ones in more than numbers, such as a job's id. */
+static bool remember_reason(struct progress *progress, const char *reason)
+{
+    AUTO_STRBUF struct strbuf words = STRBUF_INIT(LINE_SIZE);
+    for (const char *at = reason; *at != '\0'; at++) {
+        strbuf_add(&words, at, *at < '0' || *at > '9');
+    }
+    uint64_t hash = str_hash64(strbuf_str(&words));
+    for (size_t i = 0; i < ARRAY_LEN(progress->reasons_said); i++) {
+        if (progress->reasons_said[i] == hash) {
+            return false;
+        }
+    }
+    progress->reasons_said[progress->reasons++ % ARRAY_LEN(progress->reasons_said)] =
+        hash;
+    return true;
+}
+
 static void
 say_reason(struct progress *progress, const struct progress_view *view, struct mono now)
 {
@@ -188,15 +206,13 @@ say_reason(struct progress *progress, const struct progress_view *view, struct m
         progress->reason_at = (struct mono){ 0 };
         return;
     }
-    uint64_t hash = str_hash64(str_from(view->waiting));
     if (progress->reason_at.ns == 0) {
         progress->reason_at = mono_add_ms(now, REASON_MS);
     } else if (!mono_before(now, progress->reason_at)
-               && hash != progress->reason_said) {
+               && remember_reason(progress, view->waiting)) {
         /* The first changes tell how a job is starting, or why it cannot. */
         progress->reason_at = mono_add_ms(
-            now, ++progress->reasons < REASONS_QUICK ? REASON_MS : REASON_AGAIN_MS);
-        progress->reason_said = hash;
+            now, progress->reasons < REASONS_QUICK ? REASON_MS : REASON_AGAIN_MS);
         progress_clear(progress);
         output_say("%s is waiting: %s", view->name, view->waiting);
     }

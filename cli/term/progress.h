@@ -51,10 +51,10 @@ struct progress {
     struct mono drawn_at;
     struct mono
         reason_at; /* when a reason to wait may be printed; 0: it does not wait */
-    uint64_t reason_said;    /* hash of the last one */
-    unsigned reasons;        /* printed so far */
-    struct mono ends_at;     /* as estimated last */
-    struct mono estimate_at; /* when to ask again */
+    uint64_t reasons_said[8]; /* hashes of the last ones */
+    unsigned reasons;         /* printed so far */
+    struct mono ends_at;      /* as estimated last */
+    struct mono estimate_at;  /* when to ask again */
 };
 
 /* The columns of standard error; 80 if it has none. */

@@ -60,6 +60,7 @@ void effect_fini(struct effect *effect)
         effect->as.reply.text = NULL;
         return;
     case FX_WARN:
+    case FX_NOTICE:
         mem_free(effect->as.warning);
         effect->as.warning = NULL;
         return;

@@ -33,6 +33,7 @@ enum effect_kind {
     FX_POOL,        /* call a site's program, answer with EV_POOL_SAID */
     FX_DRAINED,     /* after EV_SHUTDOWN: nothing runs any more */
     FX_WARN,        /* a line for the log */
+    FX_NOTICE,      /* the same, for progress that is no warning */
     FX_HELD,        /* a sweep has lost its holder, or has one again */
     FX_OFFER,       /* of the shell, not the engine: an agent offers a file, and what it
                        said before is to be on disk when it is answered */
@@ -128,7 +129,7 @@ struct effect {
     enum effect_kind kind;
     bool after_commit;
     uint64_t peer;   /* FX_SEND, FX_OFFER */
-    uint64_t holder; /* FX_WARN, FX_POOL: whom it concerns; 0: the primary holder */
+    uint64_t holder; /* whom a line or FX_POOL concerns; 0: the primary holder */
     union {
         struct record *record; /* owned */
         struct message message;

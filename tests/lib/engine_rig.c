@@ -142,6 +142,7 @@ void rig_fini(struct rig *rig)
     }
     vec_fini(&rig->records);
     mem_free(rig->warning);
+    mem_free(rig->notice);
     forget_sent(rig);
     vec_fini(&rig->sent);
     vec_fini(&rig->ended);
@@ -237,6 +238,10 @@ static void take_effect(struct rig *rig, struct effect *effect)
     case FX_WARN:
         mem_free(rig->warning);
         rig->warning = mem_take(&effect->as.warning);
+        return;
+    case FX_NOTICE:
+        mem_free(rig->notice);
+        rig->notice = mem_take(&effect->as.warning);
         return;
     case FX_HELD:
         return;

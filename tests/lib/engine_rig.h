@@ -44,6 +44,7 @@ struct rig {
     VEC(struct fx_sweep_ended) ended;
     VEC(struct pool_call *) calls; /* to sites */
     char *warning;                 /* the newest */
+    char *notice;                  /* the newest FX_NOTICE */
     VEC(struct fx_register) registers;
     VEC(struct fx_notify) notices; /* what they owned has been released */
     VEC(struct fx_suggest) suggests;

@@ -336,6 +336,7 @@ static void effect_run(struct sim *sim, struct effect *effect)
         coord->dying = true;
         return;
     case FX_WARN:
+    case FX_NOTICE:
     case FX_HELD:
         return;
     case FX_PERSIST:

@@ -27,11 +27,18 @@ static void tell_drained(const struct asking *ask, const struct resources *need)
 
 /* ---- agents at all ---- */
 
-static bool
-job_is_awaited(const struct pool *pool, const struct pool_job *job, struct mono now)
+/* A job that runs for longer without an agent is no longer just starting. */
+#define JOB_START_MS ((int64_t)60 * MS_PER_S)
+
+static bool job_is_awaited(const struct engine *engine,
+                           const struct pool *pool,
+                           const struct pool_job *job)
 {
+    const struct agent *agent = map_u64_get(&engine->job_agents, job->number);
+    bool is_ending = job->started && agent != NULL && !agent->expected;
     bool refused = job->state == JOB_ASKED && (pool->fails > 0 || pool->limit != NULL);
-    return !job->connected && !job->leaving && !refused && !pool_job_is_lost(job, now);
+    return !job->connected && !job->leaving && !refused && !is_ending
+           && !pool_job_is_lost(job, engine->now);
 }
 
 static bool has_usable_agent(const struct asking *ask)
@@ -54,11 +61,15 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
     const char *id = NULL;
     size_t waiting = 0;
     size_t running = 0;
+    bool is_overdue = false;
     for (size_t i = 0; i < pool->jobs.len; i++) {
         const struct pool_job *job = pool->jobs.ptr[i];
-        if (job_is_awaited(pool, job, ask->engine->now)) {
+        if (job_is_awaited(ask->engine, pool, job)) {
             waiting++;
             running += job->state == JOB_RUNS;
+            is_overdue |=
+                job->started
+                || mono_diff_ms(ask->engine->now, job->silent_since) > JOB_START_MS;
             words = job->words != NULL ? job->words : words;
             id = job->id != NULL ? job->id : id;
         }
@@ -74,15 +85,16 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                            pool->poll_error),
                 NULL);
     } else if (waiting > 0) {
-        because(
-            ask, EXPLAIN_JOBS,
-            mem_printf("%zu job%s of pool '%s' %s %s%s%s%s%s", waiting,
-                       waiting == 1 ? "" : "s", pool->spec->name,
-                       waiting == 1 ? "is" : "are",
-                       running == waiting ? "running, but not connected" : "pending",
-                       id != NULL ? ", latest id " : "", id != NULL ? id : "",
-                       words != NULL ? ": " : "", words != NULL ? words : ""),
-            NULL);
+        because(ask, EXPLAIN_JOBS,
+                mem_printf("%zu job%s of pool '%s' %s %s%s%s%s%s", waiting,
+                           waiting == 1 ? "" : "s", pool->spec->name,
+                           waiting == 1 ? "is" : "are",
+                           running < waiting ? "pending"
+                           : is_overdue      ? "running, but not connected"
+                                             : "starting",
+                           id != NULL ? ", latest id " : "", id != NULL ? id : "",
+                           words != NULL ? ": " : "", words != NULL ? words : ""),
+                NULL);
     } else if (pool->limit != NULL) {
         because(ask, EXPLAIN_JOBS,
                 mem_printf("pool '%s' has reached a submit limit: %s", pool->spec->name,

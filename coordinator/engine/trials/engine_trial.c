@@ -538,6 +538,7 @@ static void end_attempt(struct engine *engine,
         record.as.ended.results = results;
         record.as.ended.results_len = list_results(attempt, results);
     }
+    interruption_report(engine, attempt, &ended, cause, effects);
     engine_emit(engine, effects, &record); /* attempt is gone now */
     agent_review_places(engine, agent);
     if (ended.steps.longest > 0) {

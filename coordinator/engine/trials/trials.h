@@ -382,6 +382,15 @@ void keep_forward_warnings(struct engine *engine,
                            const struct rec_notes *notes,
                            struct effects *effects);
 
+/* ---- interruption.c */
+
+/* Before the judged end is recorded. `cause` is that of the agent's report. */
+void interruption_report(const struct engine *engine,
+                         const struct attempt *attempt,
+                         const struct rec_ended *ended,
+                         const char *cause,
+                         struct effects *effects);
+
 /* ---- continuation.c: whether an attempt continues its trial's curve. */
 
 /* For msg_assign. */

@@ -285,8 +285,8 @@ static void test_why_a_trial_waits(void **state)
              NULL });
     hello(&rig, 1, "a", "winnow-00000000-1");
     rig_step(&rig, (struct event){ .kind = EV_BYE, .peer = 1 });
-    /* The first may come back, and its agent has made the pool submit a second. */
-    EXPECT(&rig, "s", 0, { EXPLAIN_JOBS, "2 jobs of pool 'slurm' are pending", NULL });
+    /* The first is ending, and its agent has made the pool submit a second. */
+    EXPECT(&rig, "s", 0, { EXPLAIN_JOBS, "1 job of pool 'slurm' is pending", NULL });
     rig_fini(&rig);
 }
 
