@@ -618,6 +618,9 @@ void outputs_poll(struct agent *agent)
     while (map_u64_next(&agent->trials, &pos, NULL, &item)) {
         struct trial *trial = item;
         metric_line_tick(trial->names, time_ms, &trial->points);
+        if (!trial->gone && metric_names_take_advance(trial->names, time_ms)) {
+            save_state(trial, false);
+        }
         if (trial->points.items.len > 0 || may_outlive_a_crash(trial)) {
             vec_push(&due, trial->serial);
         }

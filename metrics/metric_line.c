@@ -55,6 +55,9 @@ static void scan_part(const struct metric_rules *rules,
     if (scan->names->follows_steps) {
         heading_take_epoch(scan->names, line);
     }
+    if (scan->names->counts_lost) {
+        metric_names_take_closing_epoch(scan->names, line);
+    }
     for (size_t i = 0; i < rules->len; i++) {
         const struct rule *rule = &rules->rules[i];
         scan->source_first = scan->points->items.len;
@@ -324,6 +327,7 @@ struct metric_names *metric_names_for_sweep(const struct sweep_spec *spec,
     unsigned resumed = spec->run.checkpoint != CHECKPOINT_NONE ? USE_RESUMED : 0;
     names->legacy = spec->rules < 4;
     names->follows_steps = spec->rules >= 10;
+    names->anchors_steps = spec->rules >= 11;
     names->ignores_global_step = spec->rules < 5;
     names->files_first = spec->rules >= 8 && reads_files(spec);
     names->splits_epochs = sweep_spec_splits_epochs(spec);

@@ -142,6 +142,7 @@ static void flush_held(struct line_scan *scan, size_t len)
         if (!entry->in_file && (entry->count == 0 || !is_repeated(entry, &point))) {
             point.time_ms = scan->time_ms;
             take_point(names, &point);
+            name_entry_anchor(names, entry);
             vec_push(&scan->points->items, point);
         }
     }
@@ -202,11 +203,13 @@ static void hold(struct line_scan *scan, size_t from)
 bool name_entry_take_heading(struct name_entry *entry, int64_t heading)
 {
     bool is_next = entry->count == 0 ? entry->count_before == 0
+                                           && (entry->headed || entry->anchor == 0)
                                      : entry->headed && heading - 1 > entry->last_step;
     if (heading == 0 || entry->counted || !is_next) {
         return false;
     }
     entry->count_before = heading - 1 - (int64_t)entry->count;
+    entry->anchor = heading - 1;
     entry->headed = true;
     return true;
 }
@@ -231,6 +234,9 @@ static void number_points(struct line_scan *scan, size_t from)
             entry->counted |= !(stepped || headed) || scan->numbered;
             entry->positioned |= (stepped || headed) && !scan->numbered;
             take_point(scan->names, &point);
+            if (stepped && scan->printed) {
+                name_entry_anchor(scan->names, entry);
+            }
             scan->points->items.ptr[len++] = point;
         }
     }

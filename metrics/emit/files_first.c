@@ -16,7 +16,7 @@ bool files_first_admits(const struct metric_names *names,
         entry->in_file = true;
         if (!entry->released) { /* the waiting points must not affect its steps */
             entry->count = 0;
-            entry->last_step = 0;
+            entry->last_step = entry->anchor = 0;
             entry->count_before = entry->headed ? 0 : entry->count_before;
             entry->counted = entry->positioned = false;
         }

@@ -392,6 +392,9 @@ release_point(struct line_scan *scan, const struct queued_point *queued, bool fr
         record_emitted(series, point.value);
     }
     scan_append(scan, &point);
+    if (queued->stepped && !from_file) {
+        name_entry_anchor(scan->names, entry);
+    }
 }
 
 static void

@@ -285,6 +285,7 @@ void wandb_curves_end(struct wandb_curves *curves, const struct metric_sink *sin
             map_str_get(&sink->names->entries, str_from(curve->name));
         if (curve->has_points && entry != NULL) {
             entry->counted = curve->counted;
+            entry->anchor = 0;
             if (curve->counted) {
                 entry->count_before =
                     num_add_sat_i64(curve->step, 1 - (int64_t)entry->count);

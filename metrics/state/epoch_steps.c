@@ -4,8 +4,6 @@
 
 #include <math.h>
 
-#define STEPS_PER_EPOCH 1000
-
 bool epoch_clock_step(struct epoch_clock *clock,
                       struct metric_names *names,
                       double epoch,

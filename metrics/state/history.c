@@ -5,8 +5,13 @@
  * steps restart in each epoch, or that it has a validation series. */
 #include "metrics/state/state.h"
 
+#include <math.h>
+
 #include "base/json.h"
 #include "base/json_reader.h"
+
+/* Saving waits for the disk. */
+#define ANCHORS_EVERY_MS 5000
 
 static const char *const series_keys[ORIGIN_NR] = { "output", "other_case", "files" };
 
@@ -30,6 +35,19 @@ bool metric_names_take_change(struct metric_names *names)
     }
     names->state_changed = false;
     return changed;
+}
+
+bool metric_names_take_advance(struct metric_names *names, int64_t time_ms)
+{
+    bool is_due = time_ms - names->anchors_ms >= ANCHORS_EVERY_MS;
+    bool advanced = false;
+    for (size_t w = 0; is_due && w < names->wanted.len; w++) {
+        struct wanted_name *wanted = &names->wanted.ptr[w];
+        advanced |= wanted->anchor != wanted->entry->anchor;
+        wanted->anchor = wanted->entry->anchor;
+    }
+    names->anchors_ms = advanced ? time_ms : names->anchors_ms;
+    return advanced;
 }
 
 /* ---- saving ---- */
@@ -76,13 +94,19 @@ static void save_first_steps(const struct metric_names *names,
     }
 }
 
-static void save_counts(const struct metric_names *names, json_t *state)
+static void
+save_next_steps(const struct metric_names *names, bool with_counts, json_t *state)
 {
     size_t pos = 0;
     void *item = NULL;
     while (map_str_next(&names->entries, &pos, NULL, &item)) {
         const struct name_entry *entry = item;
-        if (entry->counted || (entry->count_before > 0 && !entry->headed)) {
+        if (entry->anchor > 0) {
+            put_member(state, entry->headed ? "headed" : "anchors", entry->text,
+                       json_integer(entry->anchor));
+        }
+        if (with_counts
+            && (entry->counted || (entry->count_before > 0 && !entry->headed))) {
             put_member(state, "counts", entry->text,
                        json_integer(name_entry_next_step(entry)));
         }
@@ -111,9 +135,7 @@ char *metric_names_save(const struct metric_names *names, bool ended)
         save_first_steps(names, &names->wanted.ptr[w], state);
     }
     /* Continuing an outdated count would hide that reports were lost. */
-    if (ended && !names->counts_lost) {
-        save_counts(names, state);
-    }
+    save_next_steps(names, ended && !names->counts_lost, state);
     if (ended && !names->counts_lost && json_object_size(state) > 0) {
         json_put_bool(state, "ended", true);
     }
@@ -129,18 +151,24 @@ static int64_t natural(const json_t *object, const char *key, int64_t max)
     return value > 0 && value <= max ? value : 0;
 }
 
-static void resume_counts(struct metric_names *names, json_t *counts)
+static void
+resume_next_steps(struct metric_names *names, json_t *saved, const char *group)
 {
-    for (void *at = json_object_iter(counts); at != NULL;
-         at = json_object_iter_next(counts, at)) {
+    json_t *steps = json_object_get(saved, group);
+    for (void *at = json_object_iter(steps); at != NULL;
+         at = json_object_iter_next(steps, at)) {
         const char *key = json_object_iter_key(at);
         struct str name = str_from(key);
         if (metric_name_is_valid(name) && metric_names_intern(names, name) == NULL) {
             map_str_del(&names->refused, name); /* the program has not printed it */
         }
         struct name_entry *entry = map_str_get(&names->entries, name);
-        if (entry != NULL) {
-            entry->count_before = natural(counts, key, INT64_MAX / 2);
+        if (entry != NULL && strcmp(group, "counts") == 0) {
+            entry->count_before = natural(steps, key, INT64_MAX / 2);
+        } else if (entry != NULL) {
+            entry->anchor = natural(steps, key, INT64_MAX / 2);
+            entry->headed = strcmp(group, "headed") == 0;
+            entry->positioned = true;
         }
     }
 }
@@ -154,6 +182,7 @@ void metric_names_resume(struct metric_names *names, struct str state)
     const json_t *steps = json_object_get(saved, "steps");
     names->state_changed = true; /* the saved counts are about to be outdated */
     names->resumed = true;
+    names->anchors_steps = true;
     names->counts_lost = !json_is_true(json_object_get(saved, "ended"));
     names->fractions =
         (unsigned)natural(saved, "fractions", 2 * FRACTIONAL_PATTERN - 1);
@@ -180,7 +209,28 @@ void metric_names_resume(struct metric_names *names, struct str state)
                 json_is_true(json_object_get(choice, "training"));
         }
     }
-    resume_counts(names, json_object_get(saved, "counts"));
+    resume_next_steps(names, saved, "counts");
+    resume_next_steps(names, saved, "anchors");
+    resume_next_steps(names, saved, "headed");
+}
+
+void metric_names_take_closing_epoch(struct metric_names *names, struct str line)
+{
+    double epoch = 0;
+    if (!str_starts(line, STR_LIT("  epoch  "))
+        || num_parse_f64(str_trim(str_sub(line, str_chr(line, '=') + 1, SIZE_MAX)),
+                         &epoch)
+               != ERR_OK
+        || !(epoch > 0 && epoch < INT32_MAX)) {
+        return;
+    }
+    names->closing_step =
+        (int64_t)(names->splits_epochs ? round(epoch * STEPS_PER_EPOCH) : ceil(epoch));
+    void *item = NULL;
+    for (size_t at = 0; map_str_next(&names->entries, &at, NULL, &item);) {
+        struct name_entry *entry = item;
+        entry->anchor = entry->count == 0 ? names->closing_step : entry->anchor;
+    }
 }
 
 /* ---- reports ---- */

@@ -166,6 +166,7 @@ static struct name_entry *entry_add(struct metric_names *names, struct str name)
     ASSERT(name.ptr != NULL);
     struct name_entry *entry = mem_alloc(sizeof *entry + name.len + 1);
     memcpy(entry->text, name.ptr, name.len);
+    entry->anchor = names->closing_step;
     map_str_set(&names->entries, name, entry);
     return entry;
 }
@@ -259,6 +260,9 @@ bool metric_names_point(struct metric_names *names,
     point_out->step = step != NULL ? *step : name_entry_next_step(entry);
     entry->counted |= step == NULL;
     name_entry_count(entry, point_out);
+    if (step != NULL) {
+        name_entry_anchor(names, entry);
+    }
     return true;
 }
 

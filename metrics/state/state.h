@@ -37,6 +37,8 @@ bool names_phase_or_step(struct str text);
 
 /* ---- epoch_steps.c: integer steps for fractional epochs. */
 
+#define STEPS_PER_EPOCH 1000
+
 struct metric_names;
 
 /* The last epoch of one source, and its step. Zeroed: none yet. */
@@ -298,8 +300,13 @@ void metric_names_share(struct metric_names *names, struct series_history *histo
 char *metric_names_save(const struct metric_names *names, bool ended);
 /* Whether that state has changed since the last call. */
 bool metric_names_take_change(struct metric_names *names);
+/* The same for the last steps in it, which is true at most every few seconds. */
+bool metric_names_take_advance(struct metric_names *names, int64_t time_ms);
 /* Before the first line; text that is not such a state is ignored. */
 void metric_names_resume(struct metric_names *names, struct str state);
+/* Reads the epoch of the Hugging Face Trainer's closing table, for a resumed attempt
+ * that has no epoch left and whose saved state is outdated. */
+void metric_names_take_closing_epoch(struct metric_names *names, struct str line);
 /* Whether a resumed attempt's own first two steps of the metric, which the sweep file
  * names, are those with which the trial began. */
 bool metric_names_started_over(const struct metric_names *names, const char *metric);
@@ -323,6 +330,7 @@ struct first_steps {
 struct name_entry {
     uint64_t count;       /* points so far */
     int64_t count_before; /* … and in the attempts that this one resumes */
+    int64_t anchor;       /* the step of the next value without one; 0: it is counted */
     int64_t last_step;    /* of the newest, when count > 0 */
     int64_t top_step;     /* the greatest */
     double last_value;
@@ -442,6 +450,7 @@ struct wanted_name {
     struct series_choice choices[ORIGIN_NR];
     struct first_steps began; /* of the earlier attempts */
     bool has_first_steps;     /* as of metric_names_take_change */
+    int64_t anchor;           /* as of metric_names_take_advance */
     enum qualifier
         qualifier; /* legacy: the best printed so far; worse ones no longer match */
     /* Points of a name that differs only in case ("Loss"). They count at exit if
@@ -489,6 +498,9 @@ struct metric_names {
     VEC(struct agent_point) waiting; /* printed, but a file may have them too */
     bool ignores_global_step;        /* in lines, as before SWEEP_RULES 5 */
     bool follows_steps;              /* since SWEEP_RULES 10 */
+    bool anchors_steps;              /* since SWEEP_RULES 11, and in resumed attempts */
+    int64_t anchors_ms;              /* when metric_names_take_advance was last true */
+    int64_t closing_step;            /* see metric_names_take_closing_epoch; 0: none */
     bool resumed;                    /* it was given the files of an earlier attempt */
     int64_t heading;                 /* 1 + the epoch that was printed last; 0: none */
     bool split_noted;
@@ -564,7 +576,19 @@ struct line_scan {
 /* The step of a point that is reported without one. */
 static inline int64_t name_entry_next_step(const struct name_entry *entry)
 {
-    return entry->count_before + (int64_t)entry->count;
+    return entry->anchor > 0 ? entry->anchor
+                             : entry->count_before + (int64_t)entry->count;
+}
+
+/* After a point with the program's own step. A final evaluation without one belongs to
+ * that step: a count would be lower after a resume, and replace the curve from there.
+ */
+static inline void name_entry_anchor(const struct metric_names *names,
+                                     struct name_entry *entry)
+{
+    if (names->anchors_steps && entry->last_step <= INT64_MAX / 2) {
+        entry->anchor = entry->last_step;
+    }
 }
 
 /* Records a point of this name. */
@@ -581,6 +605,7 @@ static inline void name_entry_count(struct name_entry *entry,
     }
     entry->counted |= entry->count > 0 && point->step < entry->last_step;
     entry->count++;
+    entry->anchor += entry->anchor > 0 ? 1 : 0;
     entry->last_step = point->step;
     entry->last_value = point->value;
 }

@@ -116,7 +116,7 @@ def repeated_values_add_no_curve(lab):
                              for epoch, loss in zip((10, 20, 30), LOSSES)))
     run(lab, "echo", "cat log", "objective: {metric: loss}")
     # The first repetition counts, because it may be a final result.
-    equal(curve(lab, "echo/0", "loss"), [(1, 0.9), (10, 0.9), (20, 0.7), (30, 0.5)])
+    equal(curve(lab, "echo/0", "loss"), [(10, 0.9), (10, 0.9), (20, 0.7), (30, 0.5)])
 
 
 def fractional_epochs_keep_their_order(lab):

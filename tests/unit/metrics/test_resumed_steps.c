@@ -20,6 +20,7 @@ static char *crashed_attempt(const char *saved, const char *text, struct strbuf 
     struct str rest = str_from(text);
     struct str line;
     names->follows_steps = true;
+    names->anchors_steps = true;
     metric_names_want(names, "val_loss");
     if (saved != NULL) {
         metric_names_resume(names, str_from(saved));
@@ -74,8 +75,41 @@ static void test_steps_across_a_crash(void **state)
     }
 }
 
+#define TRAINER(n) "{'eval_runtime': 1, 'val_loss': 0." #n ", 'epoch': " #n ".0}\n"
+#define TABLE      "***** eval metrics *****\n  epoch    =   3.0\n  val_loss =  0.9\n"
+
+static void test_a_closing_value_continues_the_curve(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *first, *resumed, *steps;
+        bool loses_state;
+    } cases[] = {
+        { TRAINER(1) TRAINER(2) TRAINER(3) TABLE, "", "1 2 3 3 ?", false },
+        { TRAINER(1) TRAINER(2), TRAINER(3) TABLE, "1 2 3 3 ?", false },
+        { TRAINER(1) TRAINER(2), TRAINER(3) TABLE, "1 2 3 3 ?", true },
+        { TRAINER(1) TRAINER(2) TRAINER(3), TABLE, "1 2 3 3 ?", true },
+        { TRAINER(1), TABLE, "1 3 ?", false },
+        { "step=100 val_loss=1\nval_loss=2\nval_loss=3", "", "100 100 101 ?", false },
+        { "step=100 val_loss=1", "step=200 val_loss=2\nval_loss=3", "100 200 200 ?",
+          true },
+        { "step=100 val_loss=1", "Resuming at epoch 2\nval_loss=3", "100 100 ?",
+          false },
+        { EPOCH(1) EPOCH(2), "val_loss: 0.5", "1 2 3 ?", false },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        AUTO_STRBUF struct strbuf out = STRBUF_INIT(4096);
+        AUTO_FREE char *saved = crashed_attempt(NULL, cases[i].first, &out);
+        mem_free(
+            crashed_attempt(cases[i].loses_state ? "" : saved, cases[i].resumed, &out));
+        assert_string_equal(strbuf_cstr(&out), cases[i].steps);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(test_steps_across_a_crash) };
+    const struct CMUnitTest tests[] = {
+        TEST(test_steps_across_a_crash), TEST(test_a_closing_value_continues_the_curve)
+    };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
