@@ -449,6 +449,7 @@ static enum err_code plan(const struct opts *opts,
     if (simulates(opts)) {
         return plan_simulate(opts, spec, format, out, err);
     }
+    spec_file_warn_of_checkpoint(&file, spec, 0, output_say);
     parallel_warn(spec, parallel_pool_slots(spec, NULL), output_say);
     offer_warn_hidden_gpus(spec, spec->pools_len == 0 ? offer_count_gpus() : 0);
     matrix_suggest(spec, output_say);

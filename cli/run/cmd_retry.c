@@ -118,6 +118,9 @@ static int cmd_retry(const struct opts *opts)
         return output_fail(&err);
     }
     int status = print_answer(opts, answer, format);
+    if (where.connect == NULL && json_int(answer, "retried") > 0) {
+        project_warn_of_checkpoint(where.home, args.sweep, output_say);
+    }
     if (!held && !args.trials.dry_run && json_int(answer, "retried") > 0) {
         failed_trials_update_snapshot(opts, &where, json_text(answer, "id"));
         interrupted_say(&where, args.sweep);

@@ -13,6 +13,7 @@
 #include "cli/run/place.h"
 #include "cli/run/resume.h"
 #include "client/project/inputs.h"
+#include "client/project/project.h"
 #include "core/cause.h"
 #include "workflow/workflow.h"
 
@@ -295,6 +296,7 @@ static int cmd_resume(const struct opts *opts)
     place_warn_unused(opts);
     if (where.connect == NULL) {
         resume_warn_of_changes(opts, where.home, opts->args[0]);
+        project_warn_of_checkpoint(where.home, opts->args[0], output_say);
     }
     return print_answer(answer, format);
 }

@@ -21,6 +21,7 @@
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
 #include "client/project/shell_environment.h"
+#include "client/project/spec_load.h"
 
 /* Words of the command that name files beside the project: agents will not have them.
  */
@@ -152,6 +153,9 @@ static enum err_code submit(const struct opts *opts,
     if (workflow_refuse_options(opts, err) != ERR_OK
         || sweep_file_load(opts, where, &file, &spec, &matrix, err) != ERR_OK) {
         return err->code;
+    }
+    if (spec != NULL) {
+        spec_file_warn_of_checkpoint(&file, spec, 0, output_say);
     }
     const struct start_request request = start_request_of(&file, spec, &matrix);
     pool_warn_of_settings(request.spec, NULL, output_say);

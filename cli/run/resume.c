@@ -13,6 +13,7 @@
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/shell_environment.h"
+#include "client/project/spec_load.h"
 #include "client/start/decide.h"
 #include "core/spec/next_command.h"
 
@@ -116,6 +117,9 @@ int resume_sweep(const struct opts *opts,
         where_add_options(where, &options);
         output_say("%s%s", edited, strbuf_cstr(&options));
     }
+    if (sweep_id_out == NULL && strcmp(json_text(shown, "state"), "finished") != 0) {
+        project_warn_of_checkpoint(where->home, sweep, output_say);
+    }
     config.request.only_running =
         sweep_id_out != NULL && json_object_get(shown, "matrix") != NULL;
     config.request.was_running = restore_environment(where->home, sweep, false);
@@ -163,6 +167,8 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     AUTO_JSON json_t *sweep = NULL;
     if (where_ask(&where, "show", "ref", name, &sweep, NULL) != ERR_OK) {
         warn_of_other_home(opts, config);
+        spec_file_warn_of_checkpoint(config->request.file, config->request.spec, 0,
+                                     output_say);
         return place_start(opts, NULL, config);
     }
     if (json_object_get(sweep, "matrix") != NULL) { /* which the file no longer is */
@@ -179,6 +185,11 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     }
     bool starts_new =
         decision == FILE_NEW || (decision == FILE_REPLACE && start_has_ended(sweep));
+    if (decision != FILE_NOTHING) {
+        spec_file_warn_of_checkpoint(
+            config->request.file, config->request.spec,
+            starts_new ? 0 : json_int(sweep, "first_start_time"), output_say);
+    }
     if (starts_new) {
         earlier_sweep_offer_stop(opts, &where, name);
     }

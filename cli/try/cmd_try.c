@@ -28,6 +28,7 @@ read_file(struct try_sweep *sweep, const struct opts *opts, struct err *err)
         || inputs_pin(&sweep->file, &sweep->spec, &sweep->where, err) != ERR_OK) {
         return err->code;
     }
+    spec_file_warn_of_checkpoint(&sweep->file, sweep->spec, 0, output_say);
     sweep->x = mem_alloc_array(sweep->spec->space->len, sizeof *sweep->x);
     sweep->defaults = try_defaults(sweep->spec, sweep->file.project.folder);
     return try_point(sweep->spec, sweep->defaults, sweep->x, err);

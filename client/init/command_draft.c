@@ -291,6 +291,9 @@ static const char *add_param(struct writer *w,
         w->draft->space.ptr[w->draft->space.len - 1].axis =
             draft_keep(w->draft, "%.*s", STR_ARG(list.groups[0]));
     }
+    if (str_eq_c(str_from(w->init->resume.epochs_flag), setting->flag)) {
+        w->init->resume.epochs = setting->is_axis ? NULL : draft_text(w->draft, chosen);
+    }
     observed_delivery(w->init, setting, chosen);
     return draft_keep(w->draft, "{%s}", chosen);
 }

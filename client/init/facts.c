@@ -145,8 +145,7 @@ void facts_describe(struct inference *init)
     }
 }
 
-static const struct setting *find_identifier(const struct settings *settings,
-                                             struct str name)
+const struct setting *facts_setting(const struct settings *settings, struct str name)
 {
     for (size_t i = 0; i < settings->list.len; i++) {
         char *AUTO_FREE identifier = setting_identifier(&settings->list.ptr[i]);
@@ -163,7 +162,7 @@ void facts_read_wandb(const json_t *keys, struct settings *out)
         struct setting key = read_option(out, json_array_get(keys, i));
         key.form = FORM_ENTRY;
         key.untyped = true;
-        if (find_identifier(out, str_from(key.flag)) == NULL) {
+        if (facts_setting(out, str_from(key.flag)) == NULL) {
             settings_add(out, &key);
         }
     }
@@ -224,6 +223,10 @@ void facts_find_uses(struct inference *init)
 
 static const char *path_value(const struct setting *setting)
 {
+    if (setting != NULL && setting->given
+        && str_at(str_from(setting->default_value), 0) == '{') {
+        return setting->default_value; /* a placeholder in a sweep's command */
+    }
     if (setting == NULL || setting->choices_len > 0
         || (setting->type != SETTING_ANY && setting->type < SETTING_TEXT)) {
         return "*";
@@ -240,8 +243,8 @@ const char *facts_path(struct inference *init, const char *pattern)
         size_t end = 0;
         if (rest.ptr[0] == '{') {
             end = str_chr(rest, '}');
-            part = str_from(path_value(
-                find_identifier(&init->settings, str_sub(rest, 1, end - 1))));
+            part = str_from(
+                path_value(facts_setting(&init->settings, str_sub(rest, 1, end - 1))));
         }
         if (!(str_eq_c(part, "*") || str_eq_c(part, "/"))
             || !str_ends(strbuf_str(&path), part)) {

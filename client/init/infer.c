@@ -547,6 +547,18 @@ static void skip_warning(const char *format, ...)
     (void)format;
 }
 
+static void init_program(struct inference *init, char *const *command, size_t skip)
+{
+    settings_init(&init->settings);
+    draft_init(&init->draft);
+    shell_line_split(&init->draft, command, skip, &init->line);
+    init->program = (struct program){ .words = init->line.words,
+                                      .len = program_len(init->line.words),
+                                      .outputs = init->input.outputs,
+                                      .environment = init->line.environment.ptr,
+                                      .environment_len = init->line.environment.len };
+}
+
 /* Drafts the file for the Python command that follows `skip` others. */
 static enum err_code infer_command(struct infer_input input,
                                    size_t skip,
@@ -569,17 +581,31 @@ static enum err_code infer_command(struct infer_input input,
     result->whole_lists = json_array();
     result->is_cut_short =
         strcmp(json_text(json_array_get(input.reports, 0), "end"), "stopped") == 0;
-    settings_init(&init.settings);
-    draft_init(&init.draft);
-    shell_line_split(&init.draft, input.command, skip, &init.line);
-    init.program = (struct program){ .words = init.line.words,
-                                     .len = program_len(init.line.words),
-                                     .outputs = input.outputs,
-                                     .environment = init.line.environment.ptr,
-                                     .environment_len = init.line.environment.len };
+    init_program(&init, input.command, skip);
     enum err_code code = draft_file(&init, err);
     init_fini(&init);
     return code;
+}
+
+/* As draft_program, but from the source alone. */
+static char *find_leftover(char *const *command, size_t skip)
+{
+    struct infer_result result = { .text = NULL };
+    CLEANUP(init_fini)
+    struct inference init = { .result = &result,
+                              .source = STRBUF_INIT(SOURCE_BYTES_MAX),
+                              .checks_sweep = true };
+    init_program(&init, command, skip);
+    if (!resume_is_conceivable(&init.program)) {
+        return NULL;
+    }
+    init.facts = program_source(&init.program, "", &init.source);
+    init.usage =
+        facts_read_parser(json_object_get(init.facts, "parser"), &init.settings);
+    given_read(&init.program, &init.usage, &init.settings, &init.given);
+    facts_find_uses(&init);
+    resume_find(&init);
+    return mem_strdup(resume_find_leftover(&init));
 }
 
 static bool has_python_command(char *const *command, size_t skip)
@@ -588,6 +614,15 @@ static bool has_python_command(char *const *command, size_t skip)
     CLEANUP(shell_line_fini) struct shell_line line = { .words = NULL };
     draft_init(&draft);
     return shell_line_split(&draft, command, skip, &line);
+}
+
+char *infer_leftover_checkpoint(char *const *command)
+{
+    char *found = find_leftover(command, 0);
+    for (size_t i = 1; found == NULL && has_python_command(command, i); i++) {
+        found = find_leftover(command, i);
+    }
+    return found;
 }
 
 /* 3 for typed ranges, 2 for a known hyperparameter, 1 for a guess, 0 if nothing is

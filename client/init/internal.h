@@ -108,13 +108,15 @@ struct command_ranges {
 
 /* How the program continues from a checkpoint. Strings may be NULL. */
 struct resume {
-    const char *mode;    /* the argument that turns resuming on */
-    const char *path;    /* the argument that names the checkpoint */
-    const char *from;    /* `run.resume_from` */
-    const char *outside; /* an output path whose files do not follow a trial */
-    bool is_requested;   /* by the user's command or a default */
-    bool is_automatic;   /* it needs no further argument */
-    bool needs_signal;   /* it has only Lightning's requeueing */
+    const char *mode;        /* the argument that turns resuming on */
+    const char *path;        /* the argument that names the checkpoint */
+    const char *from;        /* `run.resume_from` */
+    const char *outside;     /* an output path whose files do not follow a trial */
+    const char *epochs;      /* `run.epochs` */
+    const char *epochs_flag; /* the setting that gives their number */
+    bool is_requested;       /* by the user's command or a default */
+    bool is_automatic;       /* it needs no further argument */
+    bool needs_signal;       /* it has only Lightning's requeueing */
 };
 
 struct inference {
@@ -140,6 +142,7 @@ struct inference {
     bool ignores_arguments;      /* the source does not read the command line */
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
                                   */
+    bool checks_sweep; /* the command is that of a sweep file, and nothing is drafted */
     bool is_hydra;
     bool drops_options; /* a shell script that does not pass them on */
     double grid_points; /* of the user's lists, if it needs no sampler */
@@ -226,7 +229,11 @@ void frameworks_prepare(struct inference *init);
 
 /* resume.c: sets `resume` and the result's `resumes`, before paths are assigned. */
 void resume_find(struct inference *init);
-/* Once they are: an existing checkpoint that every trial would load, or NULL. */
+/* Whether the script's text could load a checkpoint. It is much faster than the probe.
+ */
+bool resume_is_conceivable(const struct program *program);
+/* Once paths are assigned: an existing checkpoint that every trial would load, or NULL.
+ */
 const char *resume_find_leftover(struct inference *init);
 /* Adds the review's line, and returns the first line of `run`, or "". */
 const char *resume_draft(struct inference *init);
@@ -380,6 +387,8 @@ void facts_read_wandb(const json_t *keys, struct settings *out);
 void facts_describe(struct inference *init);
 /* Fills in `uses`, and excludes settings that the program overwrites or never reads. */
 void facts_find_uses(struct inference *init);
+/* The setting that the source calls so; NULL: none. */
+const struct setting *facts_setting(const struct settings *settings, struct str name);
 /* A path with the values that trials get for settings, and `*` for unknown parts. */
 const char *facts_path(struct inference *init, const char *pattern);
 /* The same for an item of "read" or "written". */

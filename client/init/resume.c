@@ -126,7 +126,8 @@ static void read_setting(struct inference *init, const struct setting *setting)
         } else if (!setting->given) {
             resume->mode = text_or(resume->mode, as_argument(init, setting, "True"));
         }
-    } else if (value.len > 0 && !is_off && !fsx_exists(value.ptr)) {
+    } else if (value.len > 0 && !is_off
+               && (init->checks_sweep || !fsx_exists(value.ptr))) {
         resume->is_requested = true; /* `auto`, or a file that may be missing */
     } else if (resume->path == NULL && setting->choices_len == 0
                && !(is_off && setting->given)) {
@@ -142,6 +143,21 @@ static bool saves_on_signal(struct str source)
            && !finds("auto_requeue *= *False|requeue_signal|"
                      "Trainer\\(.*\\b(?:devices|gpus) *=(?! *(?:1\\b|.auto))",
                      source);
+}
+
+/* command_draft replaces the number if the setting is searched. */
+static void find_repeated_epochs(struct inference *init)
+{
+    const json_t *epochs = json_object_get(init->facts, "repeated_epochs");
+    struct str name = str_from(json_str(epochs, "name"));
+    const struct setting *setting =
+        name.len > 0 ? facts_setting(&init->settings, name) : NULL;
+    const char *value =
+        setting != NULL ? setting->default_value : json_str(epochs, "value");
+    if (!facts_has(init->facts, "overwritten", name)) {
+        init->resume.epochs = finds("^[1-9]\\d{0,8}$", str_from(value)) ? value : NULL;
+        init->resume.epochs_flag = setting != NULL ? setting->flag : NULL;
+    }
 }
 
 void resume_find(struct inference *init)
@@ -167,6 +183,38 @@ void resume_find(struct inference *init)
     bool has_way = resume->is_automatic || resume->mode != NULL || resume->path != NULL;
     resume->needs_signal = !has_way && saves_on_signal(source);
     init->result->resumes = has_way || resume->needs_signal;
+    find_repeated_epochs(init);
+}
+
+static bool imports_local_module(const char *script, struct str text)
+{
+    AUTO_COMPILED struct pattern *import =
+        find_compile("(?m)^[ \\t]*(?:from|import) +(?<module>\\w*)");
+    int directory_len = (int)(text_base_name(script) - script);
+    for (struct pattern_match match = { .end = 0 }; find_next(import, text, &match);) {
+        AUTO_FREE char *package =
+            mem_printf("%.*s./%.*s", directory_len, script, STR_ARG(match.groups[0]));
+        AUTO_FREE char *module = mem_printf("%s.py", package);
+        if (fsx_exists(module) || fsx_is_dir(package)
+            || fsx_is_dir(package + directory_len)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool resume_is_conceivable(const struct program *program)
+{
+    AUTO_FREE char *script = program_python_file(program);
+    AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(SOURCE_BYTES_MAX);
+    if (script == NULL || fsx_read_file(script, &bytes, NULL) != ERR_OK) {
+        return false;
+    }
+    struct str text = strbuf_str(&bytes);
+    return finds("(?i)checkpoint|ckpt|snapshot|resum|restore|lightning", text)
+           || (finds("load", text)
+               && finds("exists|is_?file|is_?dir|glob|listdir|except", text))
+           || imports_local_module(script, text);
 }
 
 /* The first existing file that matches; NULL if there is none. */
@@ -231,5 +279,12 @@ const char *resume_draft(struct inference *init)
     }
     json_pushf(init->result->notes,
                "An interrupted trial resumes from its checkpoint%s.", how);
+    if (resume->epochs != NULL) {
+        keys = draft_keep(draft, "%s, epochs: %s", keys, resume->epochs);
+        json_pushf(init->result->notes,
+                   "The program trains all its epochs again after resuming, so a "
+                   "resumed trial is stopped at the usual length (epochs: %s).",
+                   resume->epochs);
+    }
     return draft_keep(draft, "%s,\n      ", keys);
 }

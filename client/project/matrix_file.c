@@ -85,6 +85,9 @@ static enum err_code validate_cell(struct validation *v, struct err *err)
         locate_message(v, prefix, err);
         return err->code;
     }
+    if (warns) {
+        spec_file_warn_of_checkpoint(&view, spec, 0, warn_once);
+    }
     for (size_t i = 0; warns && i < json_array_size(v->matrix->keys); i++) {
         const char *key = json_string_value(json_array_get(v->matrix->keys, i));
         if (spec_file_passes_param(&view, spec, key)

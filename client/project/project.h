@@ -93,6 +93,9 @@ char *project_change_warning(const char *home,
                              enum project_use use,
                              bool *affects_trials_out) MUST_USE;
 
+/* spec_file_warn_of_checkpoint for a stored sweep, or the first cell of a matrix. */
+void project_warn_of_checkpoint(const char *home, const char *sweep, warn_fn *warn);
+
 /* Fails if a revision in use since then has a base file of `config` that has changed,
  * and no package with the recorded one. */
 enum err_code project_check_config(const char *home,

@@ -17,6 +17,7 @@
 #include "base/sys/fsx.h"
 #include "base/yaml.h"
 #include "client/connection/sweep_list.h"
+#include "client/project/spec_load.h"
 #include "core/spec/next_command.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_config.h"
@@ -523,6 +524,23 @@ char *project_change_warning(const char *home,
     }
     strbuf_adds(&text, "start a new sweep by running its file or script with --new");
     return strbuf_take(&text);
+}
+
+void project_warn_of_checkpoint(const char *home, const char *sweep, warn_fn *warn)
+{
+    CLEANUP(stored_fini) struct stored stored = { .sweep = NULL };
+    if (!stored_read(home, sweep, &stored)) {
+        return;
+    }
+    const struct spec_file file = { .text = unconst(json_text(stored.sweep, "text")),
+                                    .source = unconst(sweep),
+                                    .directory =
+                                        unconst(json_text(stored.sweep, "directory")) };
+    AUTO_SWEEP_SPEC struct sweep_spec *spec = edited_file_parse(&file, file.text);
+    if (spec != NULL) {
+        spec_file_warn_of_checkpoint(&file, spec,
+                                     json_int(stored.sweep, "first_start_time"), warn);
+    }
 }
 
 /* ---- the base file of `config` ---- */

@@ -4,6 +4,7 @@
 #include "client/project/spec_load.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "analysis/checks/checks.h"
 #include "base/sys/fsx.h"
@@ -13,6 +14,7 @@
 #include "core/spec/guess.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_read.h"
 #include "core/spec/spec_warnings.h"
 #include "package/show.h"
 
@@ -233,6 +235,56 @@ static void warn_of_bypassed_inputs(const struct spec_file *file,
                      ? "'params', as the value of the entry point's parameter"
                      : "the command or in 'config.set'");
         }
+    }
+}
+
+/* ---- checkpoints ---- */
+
+/* Changes the current directory meanwhile, so other threads must not run. */
+static char *find_leftover(const struct command_template *command,
+                           const char *directory)
+{
+    AUTO_FREE char *here = NULL;
+    AUTO_VEC VEC(char *) words = { 0 };
+    if (fsx_real_path(".", &here, NULL) != ERR_OK || chdir(directory) != 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < command_words_len(command); i++) {
+        vec_push(&words, unconst(command_word(command, i)));
+    }
+    vec_push(&words, NULL);
+    char *path = infer_leftover_checkpoint(words.ptr);
+    IGNORE_ERR(chdir(here), "it was just resolved");
+    return path;
+}
+
+void spec_file_warn_of_checkpoint(const struct spec_file *file,
+                                  const struct sweep_spec *spec,
+                                  int64_t first_start_ms,
+                                  warn_fn *warn)
+{
+    if (spec->command == NULL || spec->project.git != NULL
+        || spec->project.archive != NULL) {
+        return;
+    }
+    AUTO_FREE char *top = fsx_path_join(file->directory, spec->project.path);
+    AUTO_FREE char *directory = project_workdir(&spec->project, top);
+    AUTO_FREE char *path = find_leftover(spec->command, directory);
+    if (path == NULL || command_names_path(spec->command, path)) {
+        return;
+    }
+    AUTO_FREE char *full_path = fsx_path_join(directory, path);
+    AUTO_FREE char *comment = mem_printf("# trials start from %s", path);
+    struct stat status;
+    bool is_shared = !project_copies(&spec->project, false) || path[0] == '/'
+                     || spec_path_climbs(path);
+    bool is_of_trials = is_shared && first_start_ms > 0 && stat(full_path, &status) == 0
+                        && status.st_mtim.tv_sec >= first_start_ms / MS_PER_S;
+    if (!is_of_trials && strstr(file->text, comment) == NULL) {
+        warn("warning: the program loads '%s' if it exists, so each trial would start "
+             "from this checkpoint: move it away; if that is intended, add the comment "
+             "`%s` to the sweep file",
+             path, comment);
     }
 }
 

@@ -8,7 +8,7 @@ import re
 from typing import Any, Iterator
 
 from .paths import path_of
-from .source import Source, argument, dotted, is_call, string
+from .source import Source, argument, dotted, is_call, key_of, string
 
 SEARCHES = r"exists|is_?file|is_?dir|[ir]?glob|listdir"
 LOADS = r"_?(load|restore|resume)\w*"
@@ -28,6 +28,8 @@ def path_in(source: Source, call: Any) -> str:
     path = path_of(source, argument(first, "", 0) if is_call(first, "open") else first or owner)
     if owner and is_call(call, "r?glob") and not is_call(call, r"glob\.glob"):
         path = f"{path_of(source, owner)}/{path}"
+    if is_call(call, "get_last_checkpoint"):
+        return path + "/checkpoint-*"
     if is_call(call, f"listdir|is_?dir|{FINDS_LATEST}"):
         return path + "/*"
     is_setting = isinstance(first, (ast.Attribute, ast.Subscript)) and "self" not in dotted(first)
@@ -66,11 +68,41 @@ def checkpoints(source: Source) -> Iterator[tuple[Any, str]]:
                 yield call, path_of(source, argument(saver, "dirpath", 0)) + "/last*.ckpt"
 
 
-def describe_checkpoints(source: Source) -> dict[str, list[str]]:
+def loaded_variables(source: Source) -> set[str]:
+    """Those that can get their value from a loaded file, also through other variables."""
+    found = {"checkpoint", "ckpt"}
+    for node in source.nodes(ast.Assign):
+        if any(is_call(part, LOADS) or dotted(part) in found for part in ast.walk(node.value)):
+            found.update(dotted(name) for target in node.targets
+                         for name in getattr(target, "elts", [target]) if dotted(name))
+    return found
+
+
+def summands(node: Any) -> list[Any]:
+    is_sum = isinstance(node, ast.BinOp) and isinstance(node.op, ast.Add)
+    return summands(node.left) + summands(node.right) if is_sum else [node]
+
+
+def repeated_epochs(source: Source) -> Iterator[dict[str, str]]:
+    """The N of `for epoch in range(start, start + N)`, if `start` comes from a checkpoint."""
+    loaded = loaded_variables(source)
+    for loop in source.nodes(ast.For):
+        # An inner loop of this form is over the rows of a batch.
+        is_inner = isinstance(source.parent[loop], ast.For) and "epoch" not in source.line[loop]
+        for call in [] if is_inner else calls_in([loop.iter], "t?range"):
+            first, end = map(summands, call.args) if len(call.args) == 2 else ([], [])
+            added = [term for term in end if ast.dump(term) not in map(ast.dump, first)]
+            if len(added) == len(end) - len(first) == 1 and loaded & set(map(dotted, first)):
+                value = source.literal(added[0])
+                name = key_of(source.resolve(added[0])) if value is None else dotted(added[0])
+                yield {"name": name, "value": str(value)}
+
+
+def describe_checkpoints(source: Source) -> dict[str, Any]:
     found: dict[str, list[str]] = {"resumed": [], "resumed_on_request": []}
     for call, path in checkpoints(source):
         conditions = re.sub(r"not [\w.]+", "", source.conditions(call))
         if not re.search(r"pretrain|\.(eval|test)", conditions):
             is_requested = re.search(r"(?i)resume|restore|continue", conditions)
             found["resumed_on_request" if is_requested else "resumed"].append(path)
-    return found
+    return {**found, "repeated_epochs": next(repeated_epochs(source), None)}

@@ -256,6 +256,40 @@ def plan_warns_of_a_command_without_parameters(lab):
         equal("uses no parameter" in result.err, warns, f"{command} {more}")
 
 
+def a_checkpoint_that_all_trials_would_load(lab):
+    def warnings(*words, status=0):
+        return lab.winnow(*words, status=status).err.count("loads 'out/last.pt' if it exists")
+
+    head = ("import argparse, os\np = argparse.ArgumentParser()\np.add_argument('--lr')\n"
+            "p.add_argument('--out', default='out')\n"
+            "p.add_argument('--resume', default='out/last.pt')\n"
+            "a = p.parse_args()\nload = print\nlast = os.path.join(a.out, 'last.pt')\n")
+    guarded = "if os.path.exists(last): load(last)\n"
+    by_option = "if a.resume and os.path.isfile(a.resume): load(a.resume)\n"
+    lab.write("p/out/last.pt", "")
+    lab.write("p/saves.py", "if os.path.exists('out/last.pt'): load('out/last.pt')\n")
+    for code, words, more, count in [(guarded, "", "", 1),
+                                     (guarded, "--out out", "", 1),
+                                     (guarded, "--out out/{trial}", "", 0),
+                                     (guarded, "", "# trials start from out/last.pt", 0),
+                                     (by_option, "", "", 1),
+                                     (by_option, "--resume=out/last.pt", "", 0),
+                                     ("load(last)\n", "", "", 0),
+                                     ("import saves\n", "", "", 1),
+                                     ("syntax error", "", "", 0)]:
+        lab.write("p/t.py", head + code)
+        file = sweep(lab, f"python3 t.py --lr {{lr}} {words}", more="project: {path: p}\n" + more)
+        equal(warnings("plan", file), count, f"{code} {words} {more}")
+
+    lab.write("p/t.py", head + guarded + "assert os.path.exists('fixed')\nprint('loss=1')\n")
+    file = sweep(lab, "python3 t.py --lr {lr}", more="project: {path: p, copy: true}", trials=1)
+    equal(warnings("run", file, *RUN, status=1), 1, "run")
+    lab.write("p/fixed", "")
+    equal(warnings("retry", "s"), 1, "retry")
+    equal(warnings("resume", "s", *RUN), 1, "resume")
+    equal(warnings("run", file, *RUN), 0, "no trial is left")
+
+
 def a_pasted_pattern_reads_the_values_shown(lab):
     lab.write("log", "".join(f"[{n} of 9] round {n}: it's score ('#`a`) -> {value} "
                              f"| best score is 9\n" for n, value in [(1, 0.5), (4, "2.5e-5")]))
@@ -280,4 +314,5 @@ main(echoes_are_compared_away_from_the_defaults, the_command_line_is_no_evidence
      the_merged_config_is_no_evidence, an_unread_config_fails_the_trial_run,
      the_choice_of_a_series_is_shown_once, a_printed_config_file_is_no_evidence,
      one_echo_confirms_one_parameter, saved_files_do_not_round, a_scaled_value_arrives,
-     the_trial_has_the_steps_of_the_sweep, trials_with_different_series_draw_a_warning)
+     the_trial_has_the_steps_of_the_sweep, trials_with_different_series_draw_a_warning,
+     a_checkpoint_that_all_trials_would_load)

@@ -390,7 +390,7 @@ def options_that_resume(lab):
 def programs_that_resume_automatically(lab):
     """Each would also load the checkpoint of a run by hand."""
     lab.write("tool.py", "if __name__ == '__main__':\n    print()\n")
-    for name in "out/last.ckpt", "hpc_ckpt_1.ckpt":
+    for name in "out/last.ckpt", "out/checkpoint-1/model", "hpc_ckpt_1.ckpt":
         lab.write(name, "")
     for code, keys in (
             ("last = 'out/last.ckpt'\nif os.path.exists(last): load(last)", ""),
@@ -411,6 +411,18 @@ def programs_that_resume_automatically(lab):
         draft = Draft(lab)
         equal(draft.resuming, keys, code)
         equal("CHECK: the program writes and reads back" in draft.text, keys is not None, code)
+
+
+def epochs_that_are_repeated(lab):
+    loop = "for epoch in range(start, start + a.epochs): print(a.lr)\n"
+    arguments = options(LR, "'--epochs', type=int, default=12", "'--resume', action='store_true'")
+    script(lab, arguments + "start = load('a.pt') if a.resume else 0\n" + loop)
+    for words, epochs in ("", "12"), ("--epochs 5", "5"), ("--epochs 5,10", "epochs"):
+        draft = Draft(lab, *words.split())
+        equal(draft.resuming, f"resume: --resume, epochs: {epochs}", words)
+        assert "trains all its epochs again" in draft.err, draft.err
+    script(lab, options(LR, "'--epochs', type=int, default=12") + "start = load('a.pt')\n" + loop)
+    assert "epochs: 12" not in Draft(lab).text
 
 
 def checkpoints_to_resume(lab):
@@ -663,4 +675,5 @@ main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_sh
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
      xgboost_command_line, mlproject_names, real_parsers, output_without_a_default,
-     output_directories, shell_commands, options_that_resume, programs_that_resume_automatically)
+     output_directories, shell_commands, options_that_resume, programs_that_resume_automatically,
+     epochs_that_are_repeated)

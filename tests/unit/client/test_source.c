@@ -250,6 +250,43 @@ static void paths_are_evaluated(void **state)
     }
 }
 
+static void repeated_epochs_are_found(void **state)
+{
+    UNUSED(state);
+    static const char *const table[][2] = {
+        { "range(start, start + 200)", "200" },
+        { "tqdm(range(EPOCHS + start, 0))", NULL },
+        { "tqdm(range(start, EPOCHS + start))", "30" },
+        { "trange(start + 1, start + args.epochs + 1)", "12" },
+        { "range(args.first, args.first + length)", "12" },
+        { "range(start, start + count())", NULL },
+        { "range(start, args.epochs)", NULL },
+        { "range(start + 1, args.epochs + 1)", NULL },
+        { "range(fixed, fixed + 5)", NULL },
+    };
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        struct infer_result result = { .text = NULL };
+        struct inference init = { .result = &result,
+                                  .source = STRBUF_INIT(SOURCE_BYTES_MAX) };
+        char *AUTO_FREE script =
+            mem_printf("p.add_argument('--epochs', type=int, default=12)\n"
+                       "EPOCHS = 30\nfixed = 1\nstart = 0\nlength = args.epochs\n"
+                       "if args.resume:\n    saved = torch.load('a.pt')\n"
+                       "    start = saved['epoch']\n    args.first = start + 1\n"
+                       "for epoch in %s:\n    pass\n",
+                       table[i][0]);
+        AUTO_JSON json_t *facts = facts_of(script, "", &init.source);
+        init.facts = facts;
+        settings_init(&init.settings);
+        facts_read_parser(json_object_get(facts, "parser"), &init.settings);
+        resume_find(&init);
+        assert_string_equal(text_or(init.resume.epochs, "none"),
+                            text_or(table[i][1], "none"));
+        settings_fini(&init.settings);
+        strbuf_fini(&init.source);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -261,6 +298,7 @@ int main(void)
         TEST(work_before_the_parser_is_found),
         TEST(statements_are_one_a_line),
         TEST(paths_are_evaluated),
+        TEST(repeated_epochs_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
