@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -81,6 +82,31 @@ bool checkpoint_spare(const char *dir)
 {
     AUTO_FREE char *path = spared_path(dir);
     return fsx_write_atomic(path, "", 0, 0644, NULL) == ERR_OK;
+}
+
+/* ---- the times of earlier attempts ---- */
+
+static char *times_path(const char *dir)
+{
+    return mem_printf("%s.times", dir);
+}
+
+void checkpoint_add_times(const char *dir,
+                          bool resumed,
+                          uint64_t *wall_ms,
+                          uint64_t *cpu_ms)
+{
+    AUTO_FREE char *path = times_path(dir);
+    AUTO_STRBUF struct strbuf earlier = STRBUF_INIT(2 * NUM_TEXT_SIZE);
+    if (resumed && fsx_read_file(path, &earlier, NULL) == ERR_OK) {
+        char *rest = NULL;
+        *wall_ms += strtoull(strbuf_cstr(&earlier), &rest, 10);
+        *cpu_ms += strtoull(rest, NULL, 10);
+    }
+    AUTO_FREE char *text = mem_printf("%llu %llu\n", (unsigned long long)*wall_ms,
+                                      (unsigned long long)*cpu_ms);
+    IGNORE_ERR(fsx_write_atomic(path, text, strlen(text), 0644, NULL),
+               "the next attempt then reports its own times");
 }
 
 /* ---- the state of metric parsing ---- */
@@ -254,6 +280,8 @@ static void drop(struct agent *agent,
     if (!shared && !host_dir_release(agent->work_dir, dir)) {
         return;
     }
+    AUTO_FREE char *times = times_path(dir);
+    unlink(times);
     checkpoint_save_state(dir, NULL);
     remove_files(agent, root, dir, run_id.hex);
     bool is_removed = !fsx_exists(spared) && remove_dir(agent, root, dir, run_id.hex);

@@ -36,6 +36,13 @@ enum err_code checkpoint_take(struct agent *agent,
                               struct checkpoint *checkpoint_out,
                               struct err *err) MUST_USE;
 
+/* Adds the times of the attempts that this one resumes, and stores the sums next to the
+ * trial's directory. */
+void checkpoint_add_times(const char *dir,
+                          bool resumed,
+                          uint64_t *wall_ms,
+                          uint64_t *cpu_ms);
+
 /* The state of metric parsing (metrics/state/history.c) is a file next to the trial's
  * directory, where the program does not see it. NULL removes it. */
 void checkpoint_save_state(const char *dir, const char *state);

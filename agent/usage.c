@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "agent/agent_internal.h"
+#include "agent/checkpoint.h"
 #include "base/sys/clock.h"
 #include "core/spec/sweep_spec.h"
 
@@ -139,10 +140,14 @@ void usage_tell_all(struct trial *trial, const struct helper_news *news)
     }
     uint64_t peak =
         news->held_bytes > news->rss_bytes ? news->held_bytes : news->rss_bytes;
-    points_init(&points, news->wall_ms);
-    add(&points, (double)news->wall_ms / 1e3, SYSTEM_METRICS "wall_seconds");
-    add(&points, (double)(news->user_ms + news->system_ms) / 1e3,
-        SYSTEM_METRICS "cpu_seconds");
+    uint64_t wall_ms = news->wall_ms;
+    uint64_t cpu_ms = news->user_ms + news->system_ms;
+    if (trial->checkpoint_dir != NULL) {
+        checkpoint_add_times(trial->checkpoint_dir, trial->resumed, &wall_ms, &cpu_ms);
+    }
+    points_init(&points, wall_ms);
+    add(&points, (double)wall_ms / 1e3, SYSTEM_METRICS "wall_seconds");
+    add(&points, (double)cpu_ms / 1e3, SYSTEM_METRICS "cpu_seconds");
     add(&points, (double)peak / MB, SYSTEM_METRICS "memory_peak_mb");
     if (trial->delegated.peak_bytes == 0) {
         add(&points, (double)news->read_bytes / MB, SYSTEM_METRICS "io_read_mb");

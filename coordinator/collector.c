@@ -228,10 +228,12 @@ static void run_dispose(struct collector *collector)
     while (collector->checkpoints.len > 0) {
         AUTO_FREE char *dir = vec_pop(&collector->checkpoints);
         AUTO_FREE char *steps = mem_printf("%s.steps", dir); /* agent/checkpoint.c */
+        AUTO_FREE char *times = mem_printf("%s.times", dir);
         AUTO_FREE char *files = mem_printf("%s" TRIAL_FILES_SUFFIX, dir);
         IGNORE_ERR(fsx_remove_tree(dir, NULL), "it only takes space");
         IGNORE_ERR(fsx_remove_tree(files, NULL), "likewise");
         unlink(steps);
+        unlink(times);
     }
     if (collector->err.code == ERR_CORRUPT) {
         AUTO_FREE char *damaged = mem_printf("%s." DAMAGED_SUFFIX, path);

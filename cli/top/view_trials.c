@@ -24,7 +24,8 @@ void top_time_text(const json_t *trial, int64_t now_ms, struct strbuf *out)
     const char *state = json_text(trial, "state");
     if (start > 0 && strcmp(state, "queued") != 0
         && strcmp(state, "interrupted") != 0) {
-        int64_t ms = (end > 0 ? end : now_ms) - start;
+        int64_t ms = json_int(trial, "duration_ms");
+        ms = ms > 0 ? ms : (end > 0 ? end : now_ms) - start;
         strbuf_add(out, text, times_format_span(ms > 0 ? ms : 0, text));
     }
 }

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #define NOTE_BYTES_MAX ((size_t)16 * 1024)
+#define STEPS_LISTED   4u
 
 typedef void (*print_fn)(const json_t *findings,
                          const json_t *part,
@@ -151,6 +152,24 @@ print_code_change(const json_t *findings, const json_t *change, struct strbuf *o
                 "some trials%s started before the project's code changed, so their "
                 "values may not be comparable with later ones",
                 json_flag(change, "best_before") ? ", including the best," : "");
+}
+
+static void
+print_resumed(const json_t *findings, const json_t *steps, struct strbuf *out)
+{
+    size_t len = json_array_size(steps);
+    strbuf_addf(out, "the best trial, %.0f, was resumed", number_at(findings, "trial"));
+    for (size_t i = 0; i < len && i < STEPS_LISTED; i++) {
+        const char *first = len == 1 ? " at step" : " at steps";
+        strbuf_addf(out, "%s %.0f",
+                    i == 0        ? first
+                    : i + 1 < len ? ","
+                                  : " and",
+                    json_number_value(json_array_get(steps, i)));
+    }
+    if (len > STEPS_LISTED) {
+        strbuf_addf(out, " and %zu more", len - STEPS_LISTED);
+    }
 }
 
 static void
@@ -311,6 +330,8 @@ void findings_put_notes(json_t *findings)
         add_note(findings, "imported", json_object_get(findings, "imported"),
                  print_imported);
     }
+    add_note(findings, "resumed", json_object_get(findings, "resumed_at"),
+             print_resumed);
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
     add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
     add_note(findings, "erratic", json_object_get(findings, "erratic"), print_erratic);

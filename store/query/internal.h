@@ -140,6 +140,14 @@ void reports_put_finding(const struct subject *subject,
                          double noise,
                          json_t *findings);
 
+/* ---- resumed.c */
+
+/* Sets `cpu_ms`, `memory_bytes` and `duration_ms`. */
+void put_joined_usage(struct db *db, json_t *trial, uint64_t run);
+/* If the trial was resumed, adds `resumed_at`: the steps at which the metric's curve
+ * passes to a later attempt. */
+void put_resumed_at(struct db *db, json_t *object, uint64_t run, const char *metric);
+
 /* ---- trial_command.c */
 
 /* Adds `command`, or the reason in `no_command`, and `fetch_config` if there is a

@@ -44,6 +44,8 @@ struct job_pool {
     bool has_before;
     bool is_batch; /* jobs have a time limit, and their agents a steady connection */
     bool has_own, has_other; /* trials of this sweep, and of others */
+    int running;             /* jobs */
+    bool is_concurrent;      /* several ran at a time */
 };
 
 struct job {
@@ -104,6 +106,8 @@ static void change_state(struct job *job, enum job_state state, int64_t time_ms)
     if (state == JOB_RUNS || job->state == JOB_RUNS) {
         job->end_ms = time_ms;
     }
+    job->pool->running += (state == JOB_RUNS) - (job->state == JOB_RUNS);
+    job->pool->is_concurrent |= job->pool->running > 1;
     job->state = state;
     job->since_ms = time_ms;
 }
@@ -227,9 +231,9 @@ static void read_all_attempts(struct db *db, const struct jobs *jobs)
 struct account {
     int64_t jobs;
     double job_ms, cpu_ms, gpu_ms, queue_ms, setup_ms;
-    double used_ms[USE_NR];    /* of whole jobs */
-    bool has_slots;            /* a job has several */
-    bool has_before, is_batch; /* the pool of a job */
+    double used_ms[USE_NR];                   /* of whole jobs */
+    bool has_slots;                           /* a job has several */
+    bool has_before, is_batch, is_concurrent; /* the pool of a job */
 };
 
 /* The end of a job is recorded late if no coordinator was there to see it. */
@@ -261,6 +265,7 @@ static void add_job(struct job *job, int64_t now_ms, struct account *account)
     account->setup_ms += share * (double)job->setup_ms;
     account->has_slots |= ms > 0 && job->slots > 1;
     account->has_before |= ms > 0 && job->pool->has_before;
+    account->is_concurrent |= ms > 0 && job->pool->is_concurrent;
     account->is_batch |= ms > 0 && job->pool->is_batch;
     for (size_t i = 0; i < USE_NR && slots > 0; i++) {
         account->used_ms[i] += job->own_ms[i] / slots;
@@ -317,10 +322,12 @@ static const char *main_waste(const struct account *account)
     if (!account->is_batch) {
         return NULL;
     }
-    return account->has_slots
-               ? "in slots without a trial; lower --slots"
-               : "in jobs without a trial; lower --max-jobs, or their idle "
-                 "timeout with --set idle=TIME";
+    return account->has_slots ? "in slots without a trial; lower --slots"
+           : account->is_concurrent
+               ? "in jobs without a trial; lower --max-jobs, or their idle "
+                 "timeout with --set idle=TIME"
+               : "in jobs without a trial; lower their idle timeout with --set "
+                 "idle=TIME";
 }
 
 /* Owned; NULL: little was wasted, or no trial has succeeded, which matters more. */

@@ -529,6 +529,16 @@ static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t 
     return "compared";
 }
 
+static bool has_other_result(const struct inquiry *inquiry, size_t at)
+{
+    bool found = false;
+    for (size_t i = 0; i < inquiry->trials.len; i++) {
+        uint8_t state = inquiry->states[i];
+        found |= i != at && (state == TRIAL_FINISHED || state == TRIAL_PRUNED);
+    }
+    return found;
+}
+
 static void put_guess(const struct inquiry *inquiry, json_t *result)
 {
     const struct trials *trials = &inquiry->trials;
@@ -539,7 +549,8 @@ static void put_guess(const struct inquiry *inquiry, json_t *result)
                || !guess_matches(space, trials_point(trials, at)))) {
         at++;
     }
-    if (at == trials->len) {
+    if (at == trials->len
+        || (inquiry->rows[at] == inquiry->best[0] && !has_other_result(inquiry, at))) {
         return;
     }
     json_t *guess = json_object();
@@ -712,6 +723,8 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
         put_repeated(inquiry, result);
     }
     put_edit(inquiry, result);
+    put_resumed_at(&inquiry->reader->db, result,
+                   inquiry->columns->runs[inquiry->best[0]], subject->objective.metric);
     if (as_in_file && inquiry->ranking->spec == NULL) {
         put_imported(inquiry, result);
         put_read(inquiry, result);

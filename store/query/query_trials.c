@@ -61,7 +61,7 @@ static void put_job(json_t *object, struct stmt *row, int column)
     }
 }
 
-/* Of its newest attempt: its job, and what it used once it has ended. */
+/* The job of its newest attempt, and what its ended attempts have used. */
 static void
 put_usage(struct store_reader *reader, json_t *trial, uint64_t run, int64_t attempt)
 {
@@ -72,6 +72,9 @@ put_usage(struct store_reader *reader, json_t *trial, uint64_t run, int64_t atte
         put_col_i64(trial, "memory_bytes", row, 1);
         put_job(trial, row, 2);
         stmt_end(row);
+    }
+    if (attempt > 1) {
+        put_joined_usage(&reader->db, trial, run);
     }
 }
 
@@ -329,8 +332,9 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args)
     }
     for (size_t i = 0; i < json_array_size(best) && !subject_is_logged(&subject); i++) {
         json_t *trial = json_array_get(best, i);
-        put_command(reader, trial,
-                    subject_trial_key(&subject, (uint64_t)json_int(trial, "number")));
+        uint64_t run = subject_trial_key(&subject, (uint64_t)json_int(trial, "number"));
+        put_command(reader, trial, run);
+        put_resumed_at(&reader->db, trial, run, subject.objective.metric);
     }
     return json_incref(list ? best : json_array_get(best, 0));
 }

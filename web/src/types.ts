@@ -88,6 +88,7 @@ export interface Trial {
   phase?: string;
   start_time?: number;
   end_time?: number;
+  duration_ms?: number;
   cpu_ms?: number;
   memory_bytes?: number;
   last_line?: string;
@@ -149,6 +150,7 @@ export interface RunDetails extends FoldMean {
   value?: number;
   start_time?: number;
   end_time?: number;
+  duration_ms?: number;
   params: Record<string, unknown>;
   metrics?: Record<string, number>;
   /** How its metrics are read, unless they are last values. */

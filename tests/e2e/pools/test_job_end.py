@@ -69,9 +69,18 @@ def three_jobs(lab, program, run):
 
 
 def steps_advance(lab):
-    program = ONE_EPOCH.replace("STEP", "epoch=$epoch").replace("ADVANCE", "1")
+    # Attempts under 0.1 s have no system metrics.
+    program = "sleep 0.2" + ONE_EPOCH.replace("STEP", "epoch=$epoch").replace("ADVANCE", "1")
     trial = three_jobs(lab, program, "retry: {preempted: 0}")
     equal((trial["state"], trial["value"], trial["attempts"]), ("finished", 5, 4))
+    attempts = trial["attempts_list"]
+    equal(trial["cpu_ms"], sum(a["cpu_ms"] for a in attempts))
+    equal(trial["duration_ms"], sum(a["end_time"] - a["start_time"] for a in attempts))
+    assert trial["metrics"]["system/wall_seconds"] >= 0.8, trial
+    equal(lab.json("best", "last")["resumed_at"], [1, 2, 3])
+    assert "0, was resumed at steps 1, 2 and 3" in lab.winnow("best", "last").err
+    columns = lab.winnow("best", "last", "-o", "csv").out.splitlines()[0]
+    assert "resumed_at" not in columns and "duration_ms" not in columns, columns
 
 
 def no_steps(lab):
@@ -158,6 +167,7 @@ def grace_time(lab):
     trial = outcome(lab)
     equal((trial["state"], trial["value"]), ("finished", 1))
     equal([a["end"] for a in trial["attempts_list"]], ["preempted", "exited"])
+    assert "resumed_at" not in lab.json("best", "last"), "it started from scratch"
 
 
 def rank_variables_are_for_multi_node_trials(lab):
@@ -189,6 +199,13 @@ def time_limits(lab):
             equal(agent.end(), 0)
 
 
+def time_limit_is_reported(lab):
+    program = ONE_EPOCH.replace("STEP", "epoch=$epoch").replace("ADVANCE", "1")
+    coordinator, endpoint = submit(lab, program)
+    slurm_job(lab, endpoint, "--time", "4s")
+    coordinator.wait_err("reached its time limit after step 0; continues from its checkpoint")
+
+
 def lsf_sends_int_then_term(lab):
     _, endpoint = submit(lab, "trap 'touch LAB/saving' TERM; touch LAB/running\n"
                               "until [ -e LAB/go ]; do sleep 0.05; done; touch LAB/saved",
@@ -206,6 +223,6 @@ def lsf_sends_int_then_term(lab):
 
 
 main(time_limits, lsf_sends_int_then_term, steps_advance, no_steps, same_checkpoint_again,
-     reports_lost_with_the_agent,
+     reports_lost_with_the_agent, time_limit_is_reported,
      srun_tasks_get_term, srun_tasks_are_killed_after_the_grace, grace_time,
      rank_variables_are_for_multi_node_trials)

@@ -164,6 +164,7 @@ def account(lab):
                             "repeated": 0, "idle": 0.7})
     equal(found["cpu_hours"], 10 * len(os.sched_getaffinity(0)), "the stand-in limits no CPUs")
     assert "80% of the allocation was wasted, mostly in jobs without" in lab.winnow("show", "s").out
+    assert "lower --max-jobs" not in lab.winnow("show", "s").out
     with sqlite3.connect(lab.path("home", "store.db")) as db:
         db.execute("DELETE FROM attempts WHERE exit_status = 0")
     db.close()

@@ -40,6 +40,10 @@ def bounds(lab):
     equal((found["forecast"]["chance"], found["forecast"]["reach"]), (0.02, 1.99))
     assert "noise" not in found["findings"], found
 
+    result = run(lab, "one", 'print "y=" {x}', "{x: {float: [0, 1], guess: 0.5}}",
+                 "budget: {trials: 1}")
+    assert "nothing better" not in result.out + result.err, result
+
     result = run(lab, "limit", 'print "y=" {dropout} + 0 * {width}',
                  "{dropout: [0.2, 0.1, 0.0], width: [8, 16, 32]}")
     assert "wider" not in result.out + result.err and "bound" not in result.out, result

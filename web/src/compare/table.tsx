@@ -104,8 +104,8 @@ function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
       {runs.every((run) => readingOf(run) === "") ? null
         : row("Metrics are", (run) => readingOf(run) || "last values")}
       {row("Started", (run) => time(run.start_time))}
-      {row("Duration", ({ start_time: start, end_time: end }) =>
-        (start === undefined || end === undefined ? "" : span(end - start)))}
+      {row("Duration", ({ start_time: start, end_time: end, duration_ms: ms }) =>
+        (start === undefined || end === undefined ? "" : span(ms ?? end - start)))}
     </tbody>
   );
 }

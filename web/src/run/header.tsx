@@ -126,7 +126,7 @@ export function Header(props: Props): JSX.Element {
             : <strong>{meanText(run)}</strong>],
           ["Started", time(run.start_time)],
           ["Duration", end === undefined || run.start_time === undefined ? undefined
-            : span(end - run.start_time)],
+            : span(run.duration_ms ?? end - run.start_time)],
           ["Agent", run.attempts_list?.at(-1)?.agent],
           ["User", tracked?.info.user_id],
           ["Run ID", <span class="id">{run.run_id}</span>],

@@ -101,10 +101,11 @@ JSX.Element {
   );
 }
 
-function duration({ start_time: start, end_time: end }: Pick<Trial, "start_time" | "end_time">,
+function duration(run: Pick<Trial, "start_time" | "end_time" | "duration_ms">,
                   running: boolean): string {
+  const { start_time: start, end_time: end } = run;
   return start === undefined || (end === undefined && !running) ? ""
-    : span((end ?? Date.now()) - start);
+    : span(run.duration_ms ?? (end ?? Date.now()) - start);
 }
 
 function ValueCells({ values }: { values: unknown[] }): JSX.Element {
