@@ -247,9 +247,9 @@ static void take_files(struct attempt_files *files, struct capture *capture)
     files->kept =
         capture_manifest(capture, &files->manifest, files->keeps_project ? spec : NULL);
     /* A shared checkpoint directory outlasts the agent, so it can stay instead. */
-    files->kept.lost_checkpoint = files->kept.lost_checkpoint
-                                  && trial->sweep->checkpoint_path != NULL
-                                  && checkpoint_spare(trial->checkpoint_dir);
+    files->kept.lost_checkpoint =
+        files->kept.lost_checkpoint && trial->sweep->checkpoint_path != NULL
+        && checkpoint_spare(trial->checkpoint_dir, NULL) == ERR_OK;
 }
 
 void attempt_files_take(struct attempt_files *files, struct capture *capture)

@@ -78,10 +78,16 @@ static char *spared_path(const char *dir)
     return mem_printf("%s.spared", dir);
 }
 
-bool checkpoint_spare(const char *dir)
+enum err_code checkpoint_spare(const char *dir, struct err *err)
 {
     AUTO_FREE char *path = spared_path(dir);
-    return fsx_write_atomic(path, "", 0, 0644, NULL) == ERR_OK;
+    return fsx_write_atomic(path, "", 0, 0644, err);
+}
+
+void checkpoint_unspare(const char *dir)
+{
+    AUTO_FREE char *path = spared_path(dir);
+    unlink(path);
 }
 
 /* ---- the times of earlier attempts ---- */
@@ -182,9 +188,8 @@ enum err_code checkpoint_take(struct agent *agent,
         network_fs_refresh(parent);
         network_fs_refresh(dir); /* another node may have saved a checkpoint */
     }
-    if (shared) {
-        AUTO_FREE char *spared = spared_path(dir);
-        unlink(spared);
+    if (shared && !sweep->spec->run.keeps_checkpoint_dir) {
+        checkpoint_unspare(dir);
     }
     AUTO_FREE char *files = files_path(dir);
     if (fresh) {
@@ -202,6 +207,10 @@ enum err_code checkpoint_take(struct agent *agent,
     }
     enum err_code code = fsx_mkdirs(dir, shared ? 0777 : 0700, err);
     code = code == ERR_OK && !shared ? host_dir_claim(agent->work_dir, dir, err) : code;
+    /* The agent that is told to remove the directory may not know the sweep. */
+    if (code == ERR_OK && sweep->spec->run.keeps_checkpoint_dir) {
+        code = checkpoint_spare(dir, err);
+    }
     if (code != ERR_OK) {
         err_wrap(err, "checkpoint folder");
         return code;

@@ -54,8 +54,9 @@ void checkpoint_read_state(const char *dir, struct strbuf *out);
 char *checkpoint_seal_path(const char *dir) MUST_USE;
 
 /* Marks a trial's shared directory, so that no agent removes it when the trial is over.
- * The trial's next attempt removes the mark. Blocking; any thread. False: it failed. */
-bool checkpoint_spare(const char *dir);
+ * Without `keep`, the trial's next attempt removes the mark. Blocking; any thread. */
+enum err_code checkpoint_spare(const char *dir, struct err *err) MUST_USE;
+void checkpoint_unspare(const char *dir);
 
 /* A hash of what the directory holds, to tell whether a program changed it; 0: nothing.
  * *top_out leaves out logs and subdirectories, which programs also write

@@ -234,6 +234,7 @@ static void report_change(struct trial *trial)
     }
     artifacts_warn(trial, str_from(trial->input_change));
     if (trial->checkpoint_dir != NULL) {
+        checkpoint_unspare(trial->checkpoint_dir); /* no retry may resume from it */
         checkpoint_drop(trial->agent, trial->sweep, trial->key, &trial->run_id);
     }
 }

@@ -155,6 +155,14 @@ static enum err_code import_archive(struct trial_resume *self, struct err *err)
     return code;
 }
 
+/* In an output directory, not every change is a save. */
+static uint64_t digest_of(const struct trial *trial, uint64_t *top_out)
+{
+    return trial->sweep->spec->run.keeps_checkpoint_dir
+               ? 0
+               : checkpoint_digest(trial->checkpoint_dir, top_out);
+}
+
 static void recover_run(uv_work_t *work)
 {
     struct trial *trial = container_of(work, struct trial, copy);
@@ -165,8 +173,7 @@ static void recover_run(uv_work_t *work)
         return;
     }
     IGNORE_ERR(trial_saves_open(&self->saves, &trial->copy_err), "on_open reads it");
-    self->first_digest =
-        checkpoint_digest(trial->checkpoint_dir, &self->first_top_digest);
+    self->first_digest = digest_of(trial, &self->first_top_digest);
 }
 
 static bool needs_latest(const struct sweep_spec *spec)
@@ -185,6 +192,7 @@ static struct saves_config config_of(const struct trial *trial)
                                    .checks_steps = spec->rules >= 10,
                                    .has_objective = !spec->no_objective,
                                    .keeps_best = objective_keeps_best(&spec->objective),
+                                   .is_output_dir = spec->run.keeps_checkpoint_dir,
                                    .gap_step = trial->start.gap_step };
     for (size_t i = 0; i < spec->metrics_len; i++) {
         if (spec->metrics[i].kind >= METRIC_FILE) {
@@ -319,7 +327,8 @@ void trial_resume_add_words(struct trial *trial, struct trial_words *words)
             mem_printf("resuming from '%s'", show_path(start->latest).text);
         artifacts_warn(trial, str_from(line));
     }
-    words->resume = start->uses_checkpoint_dir;
+    words->resume = words->spec->run.keeps_checkpoint_dir ? start->is_resumed
+                                                          : start->uses_checkpoint_dir;
     words->latest_checkpoint = self->latest_path;
     words->adds_resume_args = start->adds_resume_args;
 }
@@ -533,7 +542,7 @@ bool trial_resume_save(struct trial *trial)
 {
     struct trial_resume *self = trial->resume;
     uint64_t top_digest = 0;
-    uint64_t digest = checkpoint_digest(trial->checkpoint_dir, &top_digest);
+    uint64_t digest = digest_of(trial, &top_digest);
     self->event.has_new_state = top_digest != self->first_top_digest;
     if (!trial_saves_step(&self->saves, self->event)) {
         /* A later attempt has the files, or a cleaner was here. */

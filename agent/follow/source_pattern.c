@@ -27,7 +27,7 @@ char *source_pattern(const struct follow_config *config, const char *text)
         }
         const char *value =
             len > 0 ? config->variable(config->ctx, str_from_n(at + 1, len - 1)) : NULL;
-        if (at == text && (value == NULL || value[0] != '/')) {
+        if (at == text && text_or(value, text)[0] != '/') {
             add_escaped(&out, config->work_dir);
             strbuf_addc(&out, '/');
         }

@@ -125,7 +125,9 @@ static enum err_code look(const struct sweep_file *sweep, struct err *err)
                        "project folder '%s' is not there on this agent's machine",
                        sweep->directory);
     }
-    if (sweep->checkpoint_path != NULL && !fsx_is_dir(sweep->checkpoint_path)) {
+    /* A program's output directory is created when it is needed. */
+    if (sweep->checkpoint_path != NULL && !sweep->spec->run.keeps_checkpoint_dir
+        && !fsx_is_dir(sweep->checkpoint_path)) {
         return err_set(err, ERR_NOTFOUND,
                        "checkpoint folder '%s' is not there on this agent's machine",
                        sweep->checkpoint_path);

@@ -221,6 +221,16 @@ write_marker(const struct trial_saves *saves, const char *path, struct err *err)
     return code;
 }
 
+/* The checkpoint directory stays in place, so it has files that the attempt must not
+ * get. */
+static enum err_code clear_output_dir(struct trial_saves *saves, struct err *err)
+{
+    return saves->engine.config.is_output_dir && saves->engine.start.snapshot == 0
+               ? saves_perform(&saves->dir,
+                               &(struct saves_action){ .kind = SAVES_RESET }, err)
+               : ERR_OK;
+}
+
 /* The marker is older than the restored files, but counts only once all are there. */
 enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
 {
@@ -236,6 +246,7 @@ enum err_code trial_saves_begin(struct trial_saves *saves, struct err *err)
     if (fsx_mkdirs(dir->roots[PLACE_ARTIFACTS], 0777, err) != ERR_OK
         || (dir->marks.failures == 0 && overlay_write(mark, STR_LIT(""), err) != ERR_OK)
         || write_marker(saves, starting, err) != ERR_OK
+        || clear_output_dir(saves, err) != ERR_OK
         || saves_restore(dir, &given, ~(1u << PLACE_CHECKPOINT), err) != ERR_OK) {
         return err->code;
     }

@@ -114,10 +114,15 @@ void kept_files_of_best(struct look *look,
 {
     AUTO_JSON json_t *files =
         best != NULL ? list_files(look, json_text(best, "run_id")) : NULL;
+    long long number = json_int(best, "number");
+    if (json_str(best, "output_dir") != NULL) {
+        strbuf_addf(out, "the output directory of trial %lld is ", number);
+        shell_word_add(json_str(best, "output_dir"), " ", out);
+        strbuf_addc(out, '\n');
+    }
     if (json_array_size(files) == 0) {
         return;
     }
-    long long number = json_int(best, "number");
     AUTO_FREE char *trial = mem_printf("%s/%lld", name, number);
     strbuf_addf(out, "trial %lld wrote ", number);
     add_names(files, out);

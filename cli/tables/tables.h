@@ -78,7 +78,7 @@ void final_report_next(const struct final_report *report, struct strbuf *out);
 /* ---- kept_files.c: reports what became of the files that trials wrote in their
  * working copies and checkpoint directories (core/work_files.h). */
 
-/* Appends how to fetch the files of `best`, if it has any. `name` refers to its sweep
+/* Appends where the files of `best` are, if it has any. `name` refers to its sweep
  * in the command. */
 void kept_files_of_best(struct look *look,
                         const struct where *where,

@@ -46,6 +46,10 @@ static void assign(struct inference *init, const char *flag, const char *value)
 static const char *
 assign_directory(struct inference *init, const char *flag, bool keeps)
 {
+    const struct setting *setting = find_setting(init, flag);
+    if (setting != NULL && setting->assigned != NULL) {
+        return setting->assigned;
+    }
     struct str base = value_of(init, flag);
     while (str_ends(base, STR_LIT("/"))) {
         base.len--;
@@ -58,7 +62,7 @@ assign_directory(struct inference *init, const char *flag, bool keeps)
     return directory;
 }
 
-/* Metric files must be inside the working directory. */
+/* Keeps the metrics files inside the working directory. */
 static const char *assign_inner_directory(struct inference *init, const char *flag)
 {
     struct str base = value_of(init, flag);

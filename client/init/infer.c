@@ -201,6 +201,7 @@ static enum err_code draft_program(struct inference *init, struct err *err)
     facts_find_uses(init);
     observed_settings(init);
     resume_find(init);
+    outputs_place_checkpoints(init);
     frameworks_prepare(init);
     outputs_separate(init);
     if (command_ranges_assign(init, err) != ERR_OK) {

@@ -111,7 +111,7 @@ struct resume {
     const char *mode;        /* the argument that turns resuming on */
     const char *path;        /* the argument that names the checkpoint */
     const char *from;        /* `run.resume_from` */
-    const char *outside;     /* an output path whose files do not follow a trial */
+    const char *directory;   /* `run.checkpoint.path`, if the output is elsewhere */
     const char *epochs;      /* `run.epochs` */
     const char *epochs_flag; /* the setting that gives their number */
     bool is_requested;       /* by the user's command or a default */
@@ -238,7 +238,10 @@ const char *resume_find_leftover(struct inference *init);
 /* Adds the review's line, and returns the first line of `run`, or "". */
 const char *resume_draft(struct inference *init);
 
-/* outputs.c: gives each run its own output files. */
+/* outputs.c: if trials resume from an output outside the project, moves that into their
+ * checkpoint directories, and sets `resume.directory`. */
+void outputs_place_checkpoints(struct inference *init);
+/* Gives each run its own output files. */
 void outputs_separate(struct inference *init);
 /* Appends the placeholders that make a path unique. */
 const char *outputs_unique(struct inference *init, struct str base, char separator);

@@ -41,12 +41,13 @@ add_path(struct inference *init, const char *kind, const char *path, const char 
 {
     AUTO_FREE char *inner =
         path != NULL ? project_path_inside(init->workdir, path) : NULL;
-    if (inner == NULL || path[0] == '*' || path[0] == '~' || strchr(path, '$') != NULL
+    bool is_own = inner != NULL || str_contains(str_from(path), "{run_id}");
+    if (!is_own || path[0] == '*' || path[0] == '~' || strchr(path, '$') != NULL
         || (path[0] == '\0' && below[0] == '\0')) {
         return false;
     }
     const char *inside =
-        init->hydra_changes_directory
+        init->hydra_changes_directory && !text_has_head(path, "{checkpoint_dir}", '/')
             ? settings_find(&init->settings, STR_LIT("hydra.run.dir"))->assigned
             : NULL;
     objective_add_source(

@@ -4,8 +4,11 @@
  * at a fixed path would evaluate another trial's model, so it runs alone. */
 #include "client/init/internal.h"
 
+#include "agent/saves/engine/classify.h"
+#include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "core/spec/project_path.h"
+#include "core/spec/spec_read.h"
 #include "package/package.h"
 
 static const char writes[] =
@@ -42,11 +45,9 @@ const char *outputs_unique(struct inference *init, struct str base, char separat
     struct draft *draft = &init->draft;
     const char *path =
         draft_keep(draft, "%.*s%c{trial}-{run_id}", STR_ARG(base), separator);
-    if (init->result->resumes) {
-        if (init->resume.is_automatic || is_private(init, path)) {
-            return path;
-        }
-        init->resume.outside = draft_keep(draft, "%.*s", STR_ARG(base));
+    if (init->result->resumes
+        && (init->resume.is_automatic || is_private(init, path))) {
+        return path;
     }
     return draft_keep(draft, "%s-{attempt}", path);
 }
@@ -71,7 +72,7 @@ static bool is_output(const struct inference *init, const struct setting *settin
     if (setting->constant || setting->assigned != NULL || setting->excluded != NULL
         || setting->form == FORM_SWITCH || setting->type == SETTING_BOOL
         || setting->choices_len > 0 || setting->many
-        || contains_any(str_from(value), "{|}|%|$|/dev/")
+        || finds("[{}%$]|^/dev/(?!shm/)", str_from(value))
         || num_parse_f64(str_from(value), &number) == ERR_OK) {
         return false;
     }
@@ -137,13 +138,27 @@ static bool needs_other_path(const struct inference *init,
            || (fsx_is_dir(value) && is_created_with_parents(init, setting));
 }
 
-/* A path like the current one. It is not known whether the program creates directories,
- * except that it must if the current one is missing. */
+static bool names_file(const char *value)
+{
+    return has_extension(value) && !fsx_is_dir(value);
+}
+
+/* It is not known whether the program creates directories, except that it must if the
+ * current one is missing. */
+static bool must_exist(const struct inference *init,
+                       const struct setting *setting,
+                       const char *path)
+{
+    return fsx_exists(path) && !is_created_with_parents(init, setting)
+           && !str_contains(str_from(setting->uses), "mkdir(");
+}
+
+/* A path like the current one. */
 static const char *separate_path(struct inference *init, const struct setting *setting)
 {
     const char *value = text_or(setting->default_value, ".");
     struct str base = str_from(value);
-    if (has_extension(value) && !fsx_is_dir(value)) {
+    if (names_file(value)) {
         const char *point = strrchr(value, '.');
         base.len = (size_t)(point - value);
         return draft_keep(&init->draft, "%s%s", outputs_unique(init, base, '-'), point);
@@ -152,10 +167,10 @@ static const char *separate_path(struct inference *init, const struct setting *s
     base.len -= strlen(slash);
     base = str_eq_c(base, ".") ? STR_LIT("outputs") : base;
     const char *path =
-        is_created_with_parents(init, setting) ? outputs_unique(init, base, '/')
-        : fsx_exists(value) && !str_contains(str_from(setting->uses), "mkdir(")
+        must_exist(init, setting, value)
             ? "{artifacts}"
-            : outputs_unique(init, base, '-');
+            : outputs_unique(init, base,
+                             is_created_with_parents(init, setting) ? '/' : '-');
     return draft_keep(&init->draft, "%s%s", path, slash);
 }
 
@@ -204,6 +219,91 @@ static void separate_checkpoint(struct inference *init, struct setting *setting)
                             "trials should start from that checkpoint.",
                             setting->flag, path));
     }
+}
+
+/* ---- checkpoints outside the project ---- */
+
+/* The absolute path without a final slash; NULL if it does not leave the project. */
+static const char *outside_path(struct inference *init, const char *given)
+{
+    AUTO_FREE char *inner = project_path_inside(init->workdir, given);
+    AUTO_FREE char *here = NULL;
+    const char *home = environ_nonempty("HOME");
+    if (home != NULL && text_has_head(given, "~", '/')) {
+        given = draft_keep(&init->draft, "%s%s", home, given + 1);
+    } else if (inner != NULL || fsx_real_path(".", &here, NULL) != ERR_OK) {
+        return NULL;
+    }
+    AUTO_FREE char *full = project_path_from_top(here, given);
+    int len = (int)strlen(full) - str_ends(str_from(full), STR_LIT("/"));
+    return full[0] != '/' || len == 0 || spec_path_climbs(full)
+               ? NULL
+               : draft_keep(&init->draft, "%.*s", len, full);
+}
+
+/* A framework saves its checkpoints there, whatever the program's source shows. */
+static bool is_run_directory(const struct setting *setting)
+{
+    return finds("^(?:hydra\\.run\\.dir|--trainer\\.default_root_dir|--output_dir)$",
+                 str_from(setting->flag))
+           && !contains_any(str_from(setting->default_value), "{|}|$");
+}
+
+static bool is_file_setting(const struct setting *setting)
+{
+    return names_file(text_or(setting->default_value, ""))
+           && !meaning_has_name(setting, "*dir");
+}
+
+/* How likely a setting holds the checkpoints; 0: it does not. */
+static int checkpoint_rank(const struct inference *init, const struct setting *setting)
+{
+    if (!is_settable(setting) || str_contains(str_from(setting->flag), "logger")
+        || !(is_output(init, setting) || is_run_directory(setting))) {
+        return 0;
+    }
+    if (meaning_has_name(setting, "checkpoint* ckpt* model* save*")) {
+        return 3;
+    }
+    if (is_file_setting(setting) && !path_is_model(setting->default_value)) {
+        return 0;
+    }
+    return meaning_has_name(setting, "log* tensorboard* result*") ? 1 : 2;
+}
+
+static struct setting *find_checkpoint_setting(const struct inference *init)
+{
+    struct setting *found = NULL;
+    int best = 0;
+    for (size_t i = 0; i < init->settings.list.len; i++) {
+        int rank = checkpoint_rank(init, &init->settings.list.ptr[i]);
+        if (rank > best) {
+            found = &init->settings.list.ptr[i];
+            best = rank;
+        }
+    }
+    return found;
+}
+
+void outputs_place_checkpoints(struct inference *init)
+{
+    struct setting *setting =
+        init->result->resumes ? find_checkpoint_setting(init) : NULL;
+    const char *value = setting != NULL ? setting->default_value : NULL;
+    const char *path = value != NULL ? outside_path(init, value) : NULL;
+    if (path == NULL) {
+        return;
+    }
+    const char *name = strrchr(path, '/');
+    bool is_file = is_file_setting(setting);
+    init->resume.directory = is_file
+                                 ? draft_keep(&init->draft, "%.*s",
+                                              (int)(name - path) + (name == path), path)
+                                 : path;
+    setting->assigned =
+        draft_keep(&init->draft, "{checkpoint_dir}%s%s",
+                   !is_file && must_exist(init, setting, path) ? "" : name,
+                   str_ends(str_from(value), STR_LIT("/")) ? "/" : "");
 }
 
 /* ---- files that are read back ---- */

@@ -258,6 +258,10 @@ const char *resume_draft(struct inference *init)
     if (!init->result->resumes) {
         return "";
     }
+    if (resume->directory != NULL) {
+        keys = draft_keep(draft, "checkpoint: {path: %s, keep: true}",
+                          draft_text(draft, resume->directory));
+    }
     if (resume->needs_signal) {
         keys = draft_keep(draft, "%s, save_signal: SIGUSR1", keys);
         how = ", but only in Slurm jobs";
@@ -272,10 +276,6 @@ const char *resume_draft(struct inference *init)
     if (resume->path != NULL && resume->from != NULL) {
         keys = draft_keep(draft, "%s, resume_from: %s", keys,
                           draft_text(draft, resume->from));
-    }
-    if (resume->outside != NULL) {
-        how = draft_keep(draft, ", unless it is in '%s': use a path inside the project",
-                         resume->outside);
     }
     json_pushf(init->result->notes,
                "An interrupted trial resumes from its checkpoint%s.", how);

@@ -180,8 +180,12 @@ preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *proje
 
 /* ---- result_files.c: the files in which a tried program may report metrics. */
 
-/* Appends {source, path, names?} to the array, if the file is of such a kind. */
-void result_files_add(json_t *files, const char *directory, const char *path);
+/* Appends {source, path, names?} to the array, if the file is of such a kind.
+ * In a sweep file, it is `path` below the directory `head`, which may be empty. */
+void result_files_add(json_t *files,
+                      const char *full,
+                      const char *head,
+                      const char *path);
 
 /* ---- saved_files.c: collects the settings files that a tried trial writes. */
 

@@ -23,11 +23,12 @@ static bool has_digit(struct str text)
 /* A name with digits usually has a time or a run's number, so another trial uses
  * another. TensorBoard files are found at any depth below the directories without them.
  */
-static char *path_for_all_trials(struct str path, bool is_tensorboard)
+static char *path_for_all_trials(const char *head, struct str path, bool is_tensorboard)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(PATH_BYTES_MAX);
     const char *extension = strrchr(path.ptr, '.');
     struct str part;
+    strbuf_adds(&out, head);
     while (str_split_next(&path, '/', &part)) {
         bool is_file = part.ptr + part.len > extension;
         if (is_tensorboard && (is_file || has_digit(part))) {
@@ -58,15 +59,14 @@ static const struct format formats[] = {
       false },
 };
 
-static json_t *
-read_names(const char *directory, const char *path, const struct format *format)
+static json_t *read_names(const char *path, const struct format *format)
 {
     AUTO_STRBUF struct strbuf bytes = STRBUF_INIT(FILE_BYTES_MAX);
     struct pattern *AUTO_COMPILED pattern = find_compile(format->names);
     struct pattern_match match = { .end = 0 };
     json_t *names = json_array();
     struct str text =
-        input_file_read(directory, path, &bytes) ? strbuf_str(&bytes) : STR_LIT("");
+        input_file_read("", path, &bytes) ? strbuf_str(&bytes) : STR_LIT("");
     text.len = format->in_first_line ? str_chr(text, '\n') : text.len;
     while (json_array_size(names) < NAMES_MAX && find_next(pattern, text, &match)) {
         AUTO_FREE char *name = mem_printf("%.*s", STR_ARG(str_trim(match.groups[0])));
@@ -75,7 +75,10 @@ read_names(const char *directory, const char *path, const struct format *format)
     return names;
 }
 
-void result_files_add(json_t *files, const char *directory, const char *path)
+void result_files_add(json_t *files,
+                      const char *full,
+                      const char *head,
+                      const char *path)
 {
     if (json_array_size(files) == FILES_MAX) {
         return;
@@ -84,12 +87,12 @@ void result_files_add(json_t *files, const char *directory, const char *path)
          format++) {
         if (finds(format->paths, str_from(path))) {
             AUTO_FREE char *pattern =
-                path_for_all_trials(str_from(path), format->names == NULL);
+                path_for_all_trials(head, str_from(path), format->names == NULL);
             json_t *file = json_object_with("source", format->source);
             json_put_str(file, "path", pattern);
             json_put_bool(file, "has_settings", delivery_wants_file(path));
             if (format->names != NULL) {
-                json_put(file, "names", read_names(directory, path, format));
+                json_put(file, "names", read_names(full, format));
             }
             json_push(files, file);
             return;

@@ -3,7 +3,7 @@
  * wrote. A copy of an input file is left out, because it shows nothing about the values
  * that the program used.
  *
- * _GNU_SOURCE for O_NOATIME and memmem. */
+ * _GNU_SOURCE for O_NOATIME, memmem and memrchr. */
 #define _GNU_SOURCE
 #include "client/plan/plan.h"
 
@@ -107,6 +107,28 @@ static void collect_file(struct saved_files *files, const struct trial_file *fou
     }
 }
 
+static void collect_checkpoint_file(struct saved_files *files,
+                                    const struct trial_file *found)
+{
+    collect_file(files, found);
+    result_files_add(files->results, found->path, "{checkpoint_dir}", found->name);
+}
+
+/* Outside the project, only a directory with the run's id is known to be the trial's.
+ */
+static void
+add_outside_result(struct saved_files *files, const char *path, const char *run_id)
+{
+    const char *id = strstr(path, run_id);
+    const char *below = id != NULL ? strchr(id, '/') : NULL;
+    if (below != NULL && str_is_utf8(str_from(path))) {
+        const char *parent = memrchr(path, '/', (size_t)(id - path));
+        AUTO_FREE char *head =
+            mem_printf("%.*s/*{run_id}*", (int)(parent - path), path);
+        result_files_add(files->results, path, head, below + 1);
+    }
+}
+
 static void add_as_input(struct saved_files *files, const struct trial_file *found)
 {
     add_input(files, found->root, found->name);
@@ -155,11 +177,15 @@ static void on_exited(void *ctx, const struct trial_directories *directories)
                 project_path_relative(manifest->workdir, file->name);
             files->wrote = true;
             collect_file(files, file);
-            result_files_add(files->results, directories->work, given);
+            result_files_add(files->results, file->path, "", given);
+        } else if (file->place == PLACE_ARTIFACTS && is_readable(file)) {
+            result_files_add(files->results, file->path, "{artifacts}", file->name);
+        } else if (file->place == PLACE_OUTSIDE) {
+            add_outside_result(files, file->path, directories->run_id);
         }
     }
     visit_files(files, directories->scratch, collect_file);
-    visit_files(files, directories->checkpoint, collect_file);
+    visit_files(files, directories->checkpoint, collect_checkpoint_file);
 }
 
 struct saved_files *saved_files_create(const struct sweep_spec *spec)

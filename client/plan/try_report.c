@@ -76,7 +76,9 @@ enum err_code try_sweep_text(struct str original,
         { "run.retry", "{failed: 0}", true },
         { "run.time_limit", options->limit, options->limit != NULL },
         { "run.grace", "2s", spec->run.grace_ms > 2 * MS_PER_S },
-        { "run.checkpoint", "local", spec->run.checkpoint == CHECKPOINT_PATH },
+        /* Like `keep`, `auto` runs the trial in a working copy. */
+        { "run.checkpoint", spec->run.keeps_checkpoint_dir ? "auto" : "local",
+          spec->run.checkpoint == CHECKPOINT_PATH },
     };
     AUTO_FREE char *text = mem_strndup(original.ptr, original.len);
     enum err_code code = ERR_OK;

@@ -198,6 +198,7 @@ compare(struct differ *d, const struct sweep_spec *a, const struct sweep_spec *b
     d->depth = 1;
     if (a->run.checkpoint != CHECKPOINT_NONE
         && (a->run.checkpoint != b->run.checkpoint
+            || a->run.keeps_checkpoint_dir != b->run.keeps_checkpoint_dir
             || !str_eq(str_from(a->run.checkpoint_path),
                        str_from(b->run.checkpoint_path)))) {
         d->worst = (struct spec_change){

@@ -13,7 +13,7 @@
 /* The values of the key that names a source's kind, and of its `scale`. */
 struct source_item {
     struct spec_item value, scale;
-    const char *workdir; /* of the project; may be NULL */
+    struct sweep_spec *spec;
 };
 
 static void check_pattern(struct spec_item item)
@@ -61,11 +61,16 @@ static void read_path(struct source_item item, struct metric_source *source)
         spec_fail(item.value, "expected a path of 1 to %d bytes", PATH_BYTES_MAX - 1);
         return;
     }
-    AUTO_FREE char *inner = project_path_inside(item.workdir, source->text);
-    if (inner == NULL) {
+    AUTO_FREE char *inner =
+        project_path_inside(item.spec->project.workdir, source->text);
+    if (inner == NULL && !str_contains(path, "{run_id}")) {
         spec_fail(item.value, "the path must be inside the trial's working directory, "
-                              "or begin with $WINNOW_TMP");
+                              "begin with $WINNOW_TMP, or contain {run_id}");
         return;
+    }
+    if (inner == NULL) {
+        spec_needs_agent(item.spec, 11,
+                         "sweeps with metrics files outside the project");
     }
     for (size_t at = str_chr(path, '$'); at < path.len;) {
         struct str rest = str_sub(path, at, path.len);
@@ -120,8 +125,9 @@ static const struct source_kind *find_kind(struct spec_map *map,
     return kind->scaled || spec_known_keys(map->item, &kind->key, 1) ? kind : NULL;
 }
 
-static void
-read_source(struct spec_item item, const char *workdir, struct metric_source *source)
+static void read_source(struct spec_item item,
+                        struct sweep_spec *spec,
+                        struct metric_source *source)
 {
     static const char *const words[] = { "output", "wandb" };
     const char *text = NULL;
@@ -138,7 +144,7 @@ read_source(struct spec_item item, const char *workdir, struct metric_source *so
     if (kind != NULL && spec_text(found.value, &text)) {
         source->kind = kind->kind;
         source->text = mem_strdup(text);
-        found.workdir = workdir;
+        found.spec = spec;
         kind->read(found, source);
     }
 }
@@ -166,8 +172,7 @@ void spec_read_metrics(struct spec_item item, struct sweep_spec *spec)
     spec->metrics_len = item.node->len;
     spec->metrics = mem_alloc_array(item.node->len, sizeof *spec->metrics);
     for (size_t i = 0; i < item.node->len; i++) {
-        read_source(spec_at(item, item.node->items[i]), spec->project.workdir,
-                    &spec->metrics[i]);
+        read_source(spec_at(item, item.node->items[i]), spec, &spec->metrics[i]);
     }
 }
 

@@ -230,11 +230,13 @@ static void note_agent_needs(struct sweep_spec *spec)
 }
 
 /* In one directory, trials would resume from each other's checkpoints. A program that
- * is given {checkpoint_dir} saves there, and its other outputs stay in the project. */
+ * is given {checkpoint_dir} saves there, and its other outputs stay in the project.
+ * With `keep`, that is only one of its outputs. */
 static bool saves_in_project(const struct sweep_spec *spec)
 {
     return spec->rules >= 11 && spec->run.checkpoint != CHECKPOINT_NONE
-           && !spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR);
+           && (spec->run.keeps_checkpoint_dir
+               || !spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR));
 }
 
 static void read_all(struct spec_item root,

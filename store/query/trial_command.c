@@ -212,6 +212,13 @@ static void put_variants(json_t *trial,
     }
 }
 
+static uint32_t number_of(const json_t *trial)
+{
+    const json_t *stand_in = json_object_get(trial, "stand_in");
+    uint32_t repeat = (uint32_t)json_int(stand_in != NULL ? stand_in : trial, "repeat");
+    return run_number((uint32_t)json_int(trial, "number"), repeat > 0 ? repeat : 1);
+}
+
 static enum err_code put_line(json_t *trial,
                               const struct sweep_spec *spec,
                               const double *x,
@@ -231,10 +238,7 @@ static enum err_code put_line(json_t *trial,
                                         : json_sprintf("%s/%s", directory, path));
         vec_push(&inputs, json_string_value(json_array_get(paths, i)));
     }
-    const json_t *stand_in = json_object_get(trial, "stand_in");
-    uint32_t repeat = (uint32_t)json_int(stand_in != NULL ? stand_in : trial, "repeat");
-    uint32_t number =
-        run_number((uint32_t)json_int(trial, "number"), repeat > 0 ? repeat : 1);
+    uint32_t number = number_of(trial);
     AUTO_FREE char *dir = mem_printf("trial-%.8s", json_text(trial, "run_id"));
     AUTO_FREE char *json = fsx_path_join(dir, "args.json");
     AUTO_FREE char *config =
@@ -277,6 +281,19 @@ static uint64_t put_stand_in(struct store_reader *reader, json_t *trial, uint64_
     return run;
 }
 
+/* `row` is of SQL_TRIAL_REVISION. */
+static void
+put_output_dir(json_t *trial, const struct sweep_spec *spec, struct stmt *row)
+{
+    struct run_id sweep = { 0 };
+    if (spec != NULL && spec->run.keeps_checkpoint_dir && col_uuid(row, 5, sweep.hex)) {
+        AUTO_FREE char *root =
+            fsx_path_join(text_or(col_text(row, 4), "."), spec->run.checkpoint_path);
+        json_put(trial, "output_dir",
+                 json_sprintf("%s/%s/%u", root, sweep.hex, number_of(trial)));
+    }
+}
+
 void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
 {
     run = put_stand_in(reader, trial, run);
@@ -288,6 +305,7 @@ void put_command(struct store_reader *reader, json_t *trial, uint64_t run)
     spec = stored_spec(col_text(row, 0), col_text(row, 1), col_u32(row, 2));
     uint64_t point = col_u64(row, 3);
     AUTO_FREE char *directory = mem_strdup(text_or(col_text(row, 4), "."));
+    put_output_dir(trial, spec, row);
     stmt_end(row);
     if (spec == NULL || spec->command == NULL || spec->of_optuna || spec->space->open) {
         json_put_str(

@@ -181,7 +181,8 @@ static void decide_start(struct saves *saves, trial_files live)
     struct saves_start *start = &saves->start;
     *start =
         (struct saves_start){ chosen.number, .is_fallback = saves->marks.failures > 0,
-                              .uses_checkpoint_dir = uses_checkpoint_dir(live),
+                              .uses_checkpoint_dir = !saves->config.is_output_dir
+                                                     && uses_checkpoint_dir(live),
                               .was_unfinished = chosen.is_unfinished };
     AUTO_VEC trial_files whole = files_without_cut(chosen.listing.files);
     describe_files(saves, start->is_fallback ? whole : chosen.listing.files);

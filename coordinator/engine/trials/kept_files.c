@@ -18,7 +18,7 @@ bool keeps_work_files(const struct revision *revision)
 
 bool keeps_checkpoints(const struct sweep_spec *spec)
 {
-    return spec->keep_files.bytes > 0
+    return spec->keep_files.bytes > 0 && !spec->run.keeps_checkpoint_dir
            && (spec->run.checkpoint != CHECKPOINT_NONE
                || spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR));
 }

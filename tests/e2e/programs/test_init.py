@@ -379,12 +379,31 @@ def options_that_resume(lab):
         draft = Draft(lab, *words.split())
         equal(draft.resuming, keys, f"{option} {code} {words}")
         draft.has(words)
-    script(lab, options(LR, "'--resume'", "'--out_dir', default='../out'")
-           + "os.makedirs(a.out_dir)\nfit(a.lr, a.resume)\n")
-    draft = Draft(lab)
-    draft.has(f"--out_dir=../out/{ATTEMPT}")
-    assert "unless it is in '../out'" in draft.err, draft.err
     assert "resume:" not in lab.winnow("init", "-o", "-", "python3 train.py && date").out
+
+
+def checkpoints_outside_the_project(lab):
+    """The output that holds them becomes the checkpoint directory."""
+    parent, home = os.path.dirname(os.path.realpath(lab.folder)), lab.path("me")
+    creates = "os.makedirs(a.out_dir)"
+    os.mkdir(home)
+    for outputs, code, path, arguments in (
+            ({"out_dir": "/no/runs/"}, creates, "/no/runs", "--out_dir={checkpoint_dir}/runs/"),
+            ({"out_dir": "../out"}, creates, parent + "/out", "--out_dir={checkpoint_dir}/out"),
+            ({"out_dir": "~/out"}, creates, home + "/out", "--out_dir={checkpoint_dir}/out"),
+            ({"out_dir": home}, "save(a.out_dir)", home, "--out_dir={checkpoint_dir}"),
+            ({"out": "/no/m.pt"}, "save(a.out)", "/no", "--out={checkpoint_dir}/m.pt"),
+            ({"out": "/no/m.csv"}, "save(a.out)", None, f"--out=/no/m-{ATTEMPT}.csv"),
+            ({"log_dir": "/no/logs", "out_dir": "/no/runs"}, creates + "\nlog(a.log_dir)",
+             "/no/runs", f"--log_dir=/no/logs-{ATTEMPT} --out_dir={{checkpoint_dir}}/runs"),
+            ({"log_dir": "/no/logs", "out_dir": "out"}, creates + "\nlog(a.log_dir)",
+             None, f"--log_dir=/no/logs-{ATTEMPT}")):
+        declared = (f"'--{name}', default='{value}'" for name, value in outputs.items())
+        script(lab, options(LR, "'--resume'", *declared) + f"{code}\nfit(a.lr, a.resume)\n")
+        text = lab.winnow("init", "-o", "-", sys.executable, "train.py", env={"HOME": home}).out
+        flat = " ".join(text.replace('"', "").split())
+        assert f"--lr={{lr}} {arguments} " in flat, text
+        assert (f"checkpoint: {{path: {path}, keep: true}}" if path else "checkpoint: auto") in flat, text
 
 
 def programs_that_resume_automatically(lab):
@@ -675,5 +694,5 @@ main(only_hyperparameters_are_searched, nothing_is_trained, the_real_error_is_sh
      unused_sections, overridden_keys, layered_files, outputs_in_a_copy, checkpoints_to_resume,
      objectives, metric_sources, wandb_config, lightning_cli, hydra, hugging_face,
      xgboost_command_line, mlproject_names, real_parsers, output_without_a_default,
-     output_directories, shell_commands, options_that_resume, programs_that_resume_automatically,
-     epochs_that_are_repeated)
+     output_directories, shell_commands, checkpoints_outside_the_project,
+     options_that_resume, programs_that_resume_automatically, epochs_that_are_repeated)

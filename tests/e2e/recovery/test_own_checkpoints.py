@@ -218,7 +218,71 @@ time.sleep(600)
     equal(lab.winnow("artifacts", "s/best", "winnow-files/model.pt", "--to", "-").out, "complete")
 
 
-main(interruption("by itself", "epoch 4", "stop", "123456"),
+# Its metrics are only in a table. At HOLD it waits, once.
+ON_SCRATCH = """import argparse, csv, os, time
+parser = argparse.ArgumentParser()
+parser.add_argument("--lr", type=float, default=0.1)
+parser.add_argument("--output_dir", default="out")
+%s
+args = parser.parse_args()
+os.makedirs(args.output_dir, exist_ok=True)
+last = args.output_dir + "/last.pt"
+done = %s
+with open(os.path.join(args.output_dir, "metrics.csv"), "a", buffering=1) as table:
+    if not done:
+        csv.writer(table).writerow(["epoch", "loss"])
+    for epoch in range(done + 1, 7):
+        csv.writer(table).writerow([epoch, CURVE[epoch - 1]])
+        print(epoch, file=open(TOP + "/trained", "a"))
+        if epoch > 1:
+            with open(last, "w") as file:
+                file.write(str(epoch))
+        if epoch == HOLD and not os.path.exists(TOP + "/held"):
+            open(TOP + "/held", "w").close()
+            time.sleep(600)
+print(args.lr, file=open("plot.txt", "w"))
+"""
+RESUMES = ('parser.add_argument("--resume", action="store_true")',
+           "int(open(last).read()) if args.resume else 0")
+
+
+def init_on_scratch(lab, resuming, hold):
+    lab.write("p/train.py", f"TOP, HOLD, CURVE = {lab.folder!r}, {hold}, {CURVE}\n"
+              + ON_SCRATCH % resuming)
+    init = lab.start("init", "--yes", "--name", "s", "--minimize", "loss", "-o", "s.yaml",
+                     "python3", "train.py", "--lr", "0.1,0.2", "--output_dir",
+                     lab.path("scratch/runs"), within=("env", "-C", lab.path("p")))
+    equal(init.wait(), 0, init.err())
+
+
+def output_on_scratch(hold, trained):
+    def test(lab):
+        init_on_scratch(lab, RESUMES, hold)
+        start(lab, "--slots", "1").end()
+        result = lab.winnow(*RUN, "--slots", "1")
+        equal(("".join(lab.lines("trained")), curve(lab)), (trained + "123456", CURVE))
+        assert "earlier files" not in result.err and "checkpoint" not in result.err, result
+        sweep = lab.path("scratch/runs", lab.json("show", "s")["id"])
+        equal(sorted(os.listdir(sweep)), ["0", "0.spared", "1", "1.spared"])
+        assert f"{sweep}/0\n" in result.err + result.out, result
+        equal(lab.json("best", "s")["output_dir"], sweep + "/0")
+        stored = lab.winnow("artifacts", "s/best").out
+        assert "plot.txt" in stored and "last.pt" not in stored, stored
+        lab.winnow("rm", "s")
+        equal(len(lab.lines(f"{sweep}/0/runs/metrics.csv")), 7)
+    test.__name__ = f"output on scratch, stop at epoch {hold}"
+    return test
+
+
+def output_on_scratch_without_resuming(lab):
+    init_on_scratch(lab, ("", "0"), None)
+    lab.winnow(*RUN)
+    equal(curve(lab), CURVE)
+
+
+main(output_on_scratch(4, "123456"), output_on_scratch(1, "1123456"),
+     output_on_scratch_without_resuming,
+     interruption("by itself", "epoch 4", "stop", "123456"),
      interruption("by itself", "last.pt 4", "crash", "1234456"),
      interruption("by option", "epoch 4", "stop", "123456"),
      interruption("in its directory", "last.pt 4", "crash", "1234456"),

@@ -135,8 +135,9 @@ static void fixed_parameters_are_part_of_the_program(void **state)
 static void checkpoints_can_only_be_turned_on(void **state)
 {
     UNUSED(state);
-    static const char *const kinds[] = { "none", "auto", "local", "{path: a}",
-                                         "{path: b}" };
+    static const char *const kinds[] = { "none",      "auto",
+                                         "local",     "{path: a}",
+                                         "{path: b}", "{path: b, keep: true}" };
     struct sweep_spec *specs[ARRAY_LEN(kinds)];
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
         AUTO_FREE char *text = mem_printf(
