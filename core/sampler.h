@@ -37,6 +37,7 @@ struct suggest_request {
                                   none */
     bool failures_teach; /* points of failed trials tell where others would fail; false:
                             they tell nothing, as in sweeps of the first editions */
+    bool has_diverged;   /* set by a sampler: failed rows stand for very poor results */
 };
 
 /* True when the point x must not be suggested because it was before. */

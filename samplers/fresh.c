@@ -58,6 +58,7 @@ static double unbinned_value(const struct space *space, size_t i, double u)
 
 double fresh_value(const struct space *space, size_t i, double u)
 {
+    u = logscale_unwarp(space->params[i].warp, u);
     uint64_t bins = bins_of(space, i);
     if (bins == 0) {
         return unbinned_value(space, i, u);
@@ -75,7 +76,7 @@ static double share_between(double low, double high, double v)
     return share < 1.0 ? share : 1.0 - 0x1p-53;
 }
 
-double fresh_share(const struct space *space, size_t i, double v)
+static double unwarped_share(const struct space *space, size_t i, double v)
 {
     const struct param *param = &space->params[i];
     uint64_t bins = bins_of(space, i);
@@ -92,11 +93,17 @@ double fresh_share(const struct space *space, size_t i, double v)
     return share_between(param->low, param->high, v);
 }
 
+double fresh_share(const struct space *space, size_t i, double v)
+{
+    return logscale_warp(space->params[i].warp, unwarped_share(space, i, v));
+}
+
 static double draw(const struct space *space, size_t i, struct rng *rng)
 {
     uint64_t bins = bins_of(space, i);
-    return bins > 0 ? space_grid_at(space, i, rng_below(rng, bins))
-                    : unbinned_value(space, i, rng_uniform(rng));
+    return bins > 0 && space->params[i].warp == 0
+               ? space_grid_at(space, i, rng_below(rng, bins))
+               : fresh_value(space, i, rng_uniform(rng));
 }
 
 /* ---- points ---- */

@@ -57,3 +57,21 @@ double logscale_exp(double x)
     }
     return ldexp(sum, (int)k);
 }
+
+double logscale_warp(double k, double u)
+{
+    if (k == 0 || !(u > 0 && u < 1)) {
+        return u;
+    }
+    return k > 0 ? logscale_log(1 + k * u) / logscale_log(1 + k)
+                 : 1 - logscale_log(1 - k * (1 - u)) / logscale_log(1 - k);
+}
+
+double logscale_unwarp(double k, double t)
+{
+    if (k == 0 || !(t > 0 && t < 1)) {
+        return t;
+    }
+    return k > 0 ? (logscale_exp(t * logscale_log(1 + k)) - 1) / k
+                 : 1 + (logscale_exp((1 - t) * logscale_log(1 - k)) - 1) / k;
+}

@@ -50,7 +50,8 @@ static double share_of(const struct axis *axis, double v)
     if (axis->log) {
         scaled = scaled > 0 ? logscale_log(scaled) : -HUGE_VAL;
     }
-    double share = (0.5 * scaled - axis->from) * axis->shrink;
+    double share =
+        logscale_warp(axis->warp, (0.5 * scaled - axis->from) * axis->shrink);
     share = share > -OVERHANG ? share : -OVERHANG;
     return share < 1 + OVERHANG ? share : 1 + OVERHANG;
 }

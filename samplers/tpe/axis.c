@@ -47,7 +47,8 @@ void axis_init(struct axis *axis, const struct space *space, size_t param)
 {
     const struct param *p = &space->params[param];
     uint64_t levels = space_cardinality(space, param);
-    *axis = (struct axis){ .space = space, .param = param, .log = p->log };
+    *axis =
+        (struct axis){ .space = space, .param = param, .log = p->log, .warp = p->warp };
     if (levels == 1) {
         axis->kind = AXIS_FIXED;
         return;
@@ -94,6 +95,9 @@ static void to_coordinates(const struct axis *axis,
         ops->log(n, x, x);
     }
     ops->scale(n, axis->from, axis->shrink, x);
+    for (size_t i = 0; axis->warp != 0 && i < n; i++) {
+        x[i] = logscale_warp(axis->warp, x[i]);
+    }
 }
 
 void axis_coordinates(const struct axis *axis,
@@ -130,7 +134,8 @@ void axis_edges(const struct axis *axis,
 
 double axis_value(const struct axis *axis, double coordinate)
 {
-    double scaled = 2 * (axis->from + coordinate / axis->shrink);
+    double scaled =
+        2 * (axis->from + logscale_unwarp(axis->warp, coordinate) / axis->shrink);
     if (axis->rank_of != NULL) {
         double last = (double)(axis->space->params[axis->param].items_len - 1);
         double rank = nearbyint(scaled);

@@ -29,6 +29,7 @@ struct axis {
     size_t param; /* index in the space */
     enum axis_kind kind;
     bool log;
+    double warp;      /* of the parameter; it applies after the scale */
     double from;      /* half the lower end of the range, on its scale */
     double shrink;    /* 1 / half the range: halves, because the range may overflow */
     double half_step; /* on the parameter's own scale; AXIS_STEPPED */
