@@ -10,6 +10,7 @@
 #include "agent/saves/engine/classify.h"
 #include "base/sys/fsx.h"
 #include "core/output_names.h"
+#include "core/promote.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
@@ -148,7 +149,11 @@ static bool keeps_checkpoint(const struct trial *trial)
     bool stopped =
         trial->stopping
         && (end->term_sent || end->kill_sent || end->signalled || trial->told);
-    return stopped ? !trial->agent->leaving && objective_keeps_best(&spec->objective)
+    /* A resumed trial that is pruned beyond its last step counts as finished. */
+    bool may_win = objective_keeps_best(&spec->objective)
+                   || (spec->rules >= 11 && trial->resumed && trial->is_pruned
+                       && trial->is_paused && promoting_rule(&spec->stop) == NULL);
+    return stopped ? !trial->agent->leaving && may_win
                    : end->outcome == HELPER_OUTCOME_ENDED && end->exit_code == 0
                          && end->signal == 0;
 }

@@ -133,7 +133,8 @@ struct rec_note {
  *      gives its epoch to the lines below it
  *  11  trials with any `run.checkpoint` run in copies, unless the file passes them
  *      {checkpoint_dir}; files may have `run.checkpoint.keep` and `run.epochs`; a
- *      resumed trial ends where undisturbed ones do; see also sampler_ops.since
+ *      resumed trial ends where undisturbed ones do; a final value without a step
+ *      gets its curve's last one; `auto` and `gp` learn scales and divergence
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 11u

@@ -71,9 +71,8 @@ static inline bool artifact_is_work_file(const char *path)
 #define TAG_SAVES_UNPROTECTED "winnow.checkpoint.unprotected"
 #define TAG_SAVES_CUT         "winnow.checkpoint.cut"
 #define TAG_SAVES_UNUSED      "winnow.checkpoint.unused"
-/* … a resumed trial that trained too long, and a checkpoint that all trials load. */
-#define TAG_SAVES_OVERRUN  "winnow.checkpoint.overrun"
-#define TAG_SAVES_LEFTOVER "winnow.checkpoint.leftover"
+/* … and a resumed trial that trained too long. */
+#define TAG_SAVES_OVERRUN "winnow.checkpoint.overrun"
 /* A warning in a tag of the sweep: an agent of an earlier release keeps no files. */
 #define TAG_FILES_OUTDATED_AGENT "winnow.files.outdated_agent"
 

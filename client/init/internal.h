@@ -229,11 +229,9 @@ void frameworks_prepare(struct inference *init);
 
 /* resume.c: sets `resume` and the result's `resumes`, before paths are assigned. */
 void resume_find(struct inference *init);
-/* Whether the script's text could load a checkpoint. It is much faster than the probe.
- */
+/* Whether the script's text could load a checkpoint. Much faster than the probe. */
 bool resume_is_conceivable(const struct program *program);
-/* Once paths are assigned: an existing checkpoint that every trial would load, or NULL.
- */
+/* After paths are assigned: an existing checkpoint that all trials load, or NULL. */
 const char *resume_find_leftover(struct inference *init);
 /* Adds the review's line, and returns the first line of `run`, or "". */
 const char *resume_draft(struct inference *init);

@@ -114,8 +114,7 @@ static void collect_checkpoint_file(struct saved_files *files,
     result_files_add(files->results, found->path, "{checkpoint_dir}", found->name);
 }
 
-/* Outside the project, only a directory with the run's id is known to be the trial's.
- */
+/* Outside the project, only a directory with the run's id is surely the trial's. */
 static void
 add_outside_result(struct saved_files *files, const char *path, const char *run_id)
 {

@@ -453,7 +453,6 @@ struct sweep {
     struct knowledge *known;  /* in the newest space */
     struct stopping stopping;
     struct durations durations;
-
     struct map_str names;     /* metric names reported so far, bounded */
     struct map_u64 earlier;   /* trial << 32 | attempt → struct agent, except for each
                                  trial's newest attempt */

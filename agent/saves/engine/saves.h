@@ -161,8 +161,7 @@ struct saves_config {
     bool needs_latest;
     bool checks_steps; /* the sweep's rules allow going back for a skipped step */
     bool has_objective, keeps_best;
-    bool is_output_dir; /* the checkpoint directory also gets logs, as a working copy
-                           does */
+    bool is_output_dir; /* the checkpoint directory also gets logs */
     int64_t gap_step; /* as in msg_assign; above 0 if earlier attempts have reported */
 };
 

@@ -71,9 +71,8 @@ struct joined_part {
     uint64_t last_seq;
     double last;
     VEC(struct joined_best) best; /* by step, each better than all before */
-    VEC(struct joined_point)
-    recent; /* by seq: all of a later attempt, and the last
-ones of the first for a trailing mean */
+    /* By seq: all of a later attempt, and the first one's last for a trailing mean. */
+    VEC(struct joined_point) recent;
 };
 
 struct joined {
