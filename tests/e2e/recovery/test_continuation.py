@@ -97,5 +97,48 @@ def removal_takes_the_homes_checkpoints(lab):
     assert not os.path.exists(directory)
 
 
-main(own_directory_after_a_silent_attempt, own_directory_ahead_of_the_reports, starting_over,
+# Every start trains for six epochs. The trial with the lowest rate fails once, after its fourth.
+ALL_AGAIN = """done=$(cat $WINNOW_CHECKPOINT_DIR/done 2>/dev/null || echo 0)
+for epoch in $(seq $((done + 1)) $((done + 6))); do
+    echo "epoch=$epoch score=$(($1 * epoch))"
+    echo $epoch >$WINNOW_CHECKPOINT_DIR/done
+    [ $1.$epoch.$WINNOW_ATTEMPT != 8.4.1 ] || exit 1
+    %s
+done
+"""
+
+
+def run_all_again(lab, rates, keys="", code=":"):
+    lab.write("p/t.sh", ALL_AGAIN % code)
+    lab.write("p/s.yaml",
+              f"sweep: 1\nname: s\ncommand: sh t.sh {{rate}}\nspace: {{rate: {rates}}}\n"
+              "objective: {metric: score, goal: max}\nsearch: {sampler: grid}\n"
+              f"run: {{checkpoint: auto, retry: {{failed: 1, backoff: 0s}}{keys}}}\n")
+    result = lab.winnow("run", "p/s.yaml", *LOCAL)
+    assert "trained beyond its last step, 6," in " ".join(result.err.split()), result
+    equal(lab.json("best", "s")["params"], {"rate": 10})
+    lab.check_replay()
+    return [(trial["state"], trial["value"], "excluded" in trial)
+            for trial in lab.json("trials", "s") if trial["params"]["rate"] == 8]
+
+
+def extra_epochs_do_not_count(lab):
+    equal(run_all_again(lab, "{choice: [10, 9, 8]}"), [("finished", 48, False)])
+
+
+def stated_epochs_stop_the_trial(lab):
+    equal(run_all_again(lab, "{choice: [8, 10]}", ", epochs: 6", "[ $epoch != 7 ] || sleep 600"),
+          [("finished", 48, False)])
+
+
+def extra_epochs_are_noticed_later(lab):
+    """The first trial has nothing to be compared with when it finishes."""
+    waits = "[ $1 = 8 ] || until [ -e %s ]; do sleep 0.05; done" % lab.path("ended")
+    found = run_all_again(lab, "{choice: [8, 9, 10]}",
+                          code=f"[ $epoch != 10 ] || touch {lab.path('ended')}; {waits}")
+    equal(found, [("finished", 80, True), ("finished", 48, False)])
+
+
+main(extra_epochs_do_not_count, stated_epochs_stop_the_trial, extra_epochs_are_noticed_later,
+     own_directory_after_a_silent_attempt, own_directory_ahead_of_the_reports, starting_over,
      edited_code, clean_retry, appended_file, rewritten_file, removal_takes_the_homes_checkpoints)
