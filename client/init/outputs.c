@@ -4,12 +4,12 @@
  * at a fixed path would evaluate another trial's model, so it runs alone. */
 #include "client/init/internal.h"
 
-#include "agent/saves/engine/classify.h"
 #include "base/sys/environ.h"
 #include "base/sys/fsx.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_read.h"
 #include "package/package.h"
+#include "package/rules/file_rules.h"
 
 static const char writes[] =
     "save|makedirs(|mkdir(|Writer(|Logger(|dump(|to_csv(|\"w|'w|"

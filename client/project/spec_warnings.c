@@ -263,7 +263,7 @@ void spec_file_warn_of_checkpoint(const struct spec_file *file,
                                   int64_t first_start_ms,
                                   warn_fn *warn)
 {
-    if (spec->command == NULL || spec->project.git != NULL
+    if (spec->command == NULL || file->directory == NULL || spec->project.git != NULL
         || spec->project.archive != NULL) {
         return;
     }

@@ -3,6 +3,7 @@
 #include "package/rules/file_rules.h"
 
 #include "base/base.h"
+#include "base/glob.h"
 
 /* A larger file with the name of a config file or a prompt is data. */
 #define TEXT_BYTES_MAX (1 << 20)
@@ -89,4 +90,11 @@ bool file_is_versioned(const char *path, bool is_executable, uint64_t size)
         return size <= TEXT_BYTES_MAX && !has_result_name(path);
     }
     return role == ROLE_CODE && size <= CODE_FILE_BYTES_MAX;
+}
+
+bool path_is_model(const char *path)
+{
+    const char *name = text_base_name(path);
+    return file_role_of(name, false) == ROLE_MODEL
+           || glob_match_any("*.pt *.pth *.pth.tar", name);
 }

@@ -23,6 +23,8 @@ enum file_role {
 };
 
 enum file_role file_role_of(const char *path, bool is_executable);
+/* Also by extensions that data may have, such as .pt. */
+bool path_is_model(const char *path);
 /* Code that runs only if something names it. */
 bool file_is_script(const char *path);
 /* A prompt, template or query, if a program reads it. */

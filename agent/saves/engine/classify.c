@@ -6,7 +6,6 @@
 #include "base/minmax.h"
 #include "core/work_files.h"
 #include "package/rules/entry_names.h"
-#include "package/rules/file_rules.h"
 
 #define RANK_MAX 3
 
@@ -23,13 +22,6 @@ bool path_is_log(const char *path)
     return role == ROLE_LOG || name_is_record(name)
            || glob_match_any("*.wandb *.tfevents.* .nfs* log *log*.txt", name)
            || (role != ROLE_MODEL && path_kind_of(path) == NAME_SHARED);
-}
-
-bool path_is_model(const char *path)
-{
-    const char *name = text_base_name(path);
-    return file_role_of(name, false) == ROLE_MODEL
-           || glob_match_any("*.pt *.pth *.pth.tar", name);
 }
 
 bool path_is_temporary(const char *path)

@@ -9,6 +9,7 @@
 
 #include "agent/engine/trial_file.h"
 #include "base/times.h"
+#include "package/rules/file_rules.h"
 
 /* Files that are written closer together belong to one save. */
 #define SAME_SAVE_MS 10000
@@ -16,7 +17,6 @@
 
 /* By the path below the trial's directory, or by the name alone. */
 bool path_is_log(const char *path);
-bool path_is_model(const char *path);
 bool path_is_temporary(const char *path);
 
 bool trial_file_is_state(const struct trial_file *file);

@@ -115,7 +115,8 @@ def run_all_again(lab, rates, keys="", code=":"):
               "objective: {metric: score, goal: max}\nsearch: {sampler: grid}\n"
               f"run: {{checkpoint: auto, retry: {{failed: 1, backoff: 0s}}{keys}}}\n")
     result = lab.winnow("run", "p/s.yaml", *LOCAL)
-    assert "trained beyond its last step, 6," in " ".join(result.err.split()), result
+    assert "trained beyond its last step, 6," in result.out, result
+    assert "would beat" not in result.out, result
     equal(lab.json("best", "s")["params"], {"rate": 10})
     lab.check_replay()
     return [(trial["state"], trial["value"], "excluded" in trial)
