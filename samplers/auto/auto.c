@@ -9,6 +9,7 @@
  * Most real objectives are too noisy for that process to predict well. Its trials then
  * go to an ensemble that is made for noise. See docs/reference/samplers.md, and
  * bench/tuning/README.md for measurements. */
+#include "samplers/adapt/adapt.h"
 #include "samplers/auto/internal.h"
 #include "samplers/ensemble/ensemble.h"
 #include "samplers/open/inferred.h"
@@ -22,18 +23,16 @@ enum {
     UNGUESSED = 4,   /* one in so many of them ignores the guesses, which may be poor */
     MODEL_LEAST = 2, /* that ended well, for a model */
     LONG = 48,       /* from this trial on a second opinion pays in any case */
-    SHORT_SHARE = 10, /* one trial in so many may lack a result */
-    TURN = 8,         /* trials that are shared out at a time */
-    SHARE_MAX = 6,    /* of TPE in them */
-    ROUND_TPE = 6,    /* latest trials that are compared … */
-    ROUND_GP = 12,    /* … with so many of the process */
-    ROUND_LEAST = 3,  /* … or fewer of each, but not below that */
-    MANY = 256,       /* from this trial on the process makes few … */
-    LAG = 4           /* … and so many later for each open one */
+    SHORT_SHARE = 10,  /* one trial in so many may lack a result */
+    DIVERGED_EACH = 3, /* with more for each result, the ensemble gives way to TPE */
+    TURN = 8,          /* trials that are shared out at a time */
+    SHARE_MAX = 6,     /* of TPE in them */
+    ROUND_TPE = 6,     /* latest trials that are compared … */
+    ROUND_GP = 12,     /* … with so many of the process */
+    ROUND_LEAST = 3,   /* … or fewer of each, but not below that */
+    MANY = 256,        /* from this trial on the process makes few … */
+    LAG = 4            /* … and so many later for each open one */
 };
-
-/* With a smaller gp_held_out_error the process is asked, not the ensemble. */
-#define GP_ERROR_MAX 0.3
 
 /* Trials that go to TPE whatever its share, so that there is something to compare. */
 static bool is_always_tpe(uint32_t trial)
@@ -200,7 +199,8 @@ static enum err_code previous_suggest(const struct suggest_request *request,
                                       struct err *err)
 {
     struct auto_origin origin = choose(request, known_of(request), PREVIOUS_START);
-    enum err_code code = ask(request, sampler_gp.previous, &origin, x_out, err);
+    enum err_code code =
+        ask(request, sampler_gp.previous->previous, &origin, x_out, err);
     if (code == ERR_OK) {
         *cursor_out = auto_origin_pack(origin);
     }
@@ -213,7 +213,8 @@ static struct auto_origin choose_newest(const struct suggest_request *request)
     struct trial_counts known = known_of(request);
     size_t failed = known.failed;
     bool suits = suits_ensemble(request, known);
-    bool few_fail = suits && known.ended + failed >= START && failed <= known.ended;
+    size_t failed_max = known.ended * (request->has_diverged ? DIVERGED_EACH : 1);
+    bool few_fail = suits && known.ended + failed >= START && failed <= failed_max;
     known.early = 0; /* these are more often short trainings than stopped ones */
     known.failed = few_fail ? 0 : failed; /* the ensemble learns from these too */
     struct auto_origin origin = choose(request, known, few_fail ? 0 : START);
@@ -241,7 +242,7 @@ static enum err_code closed_suggest(const struct suggest_request *request,
         origin.maker = AUTO_TPE;
     }
     if (origin.maker != AUTO_ENSEMBLE && origin.maker != AUTO_EXPLORE) {
-        code = ask(request, &sampler_gp, &origin, x_out, err);
+        code = ask(request, sampler_gp.previous, &origin, x_out, err);
     }
     /* Imported trials of a sweep with the same seed have the same quasi-random points.
      */
@@ -299,6 +300,14 @@ static enum err_code auto_suggest(const struct suggest_request *request,
                : closed_suggest(request, x_out, cursor_out, err);
 }
 
+static enum err_code adapted_auto_suggest(const struct suggest_request *request,
+                                          double *x_out,
+                                          uint64_t *cursor_out,
+                                          struct err *err)
+{
+    return adapted_suggest(auto_suggest, request, x_out, cursor_out, err);
+}
+
 static void auto_explain(const struct space *space, uint64_t cursor, struct strbuf *out)
 {
     auto_origin_print(auto_origin_unpack(cursor), space->len, out);
@@ -315,7 +324,7 @@ static const struct sampler_ops previous_auto = {
     .explain = auto_explain,
 };
 
-const struct sampler_ops sampler_auto = {
+static const struct sampler_ops plain_auto = {
     .name = "auto",
     .summary = SUMMARY,
     .learns = true,
@@ -323,4 +332,14 @@ const struct sampler_ops sampler_auto = {
     .explain = auto_explain,
     .since = 3,
     .previous = &previous_auto,
+};
+
+const struct sampler_ops sampler_auto = {
+    .name = "auto",
+    .summary = SUMMARY,
+    .learns = true,
+    .suggest = adapted_auto_suggest,
+    .explain = auto_explain,
+    .since = ADAPT_RULES,
+    .previous = &plain_auto,
 };

@@ -23,6 +23,7 @@ enum {
 /* A trial without a result counts as this quantile of the results. */
 #define MISSING_QUANTILE 0.85
 #define MISSING_NOISE    0.3
+#define DIVERGED_NOISE   2.0 /* its neighbours may be the best trials */
 #define FORECAST_NOISE   0.5
 /* Points that differ by less than this share of every range are the same. */
 #define RESOLUTION 1e-3
@@ -151,8 +152,11 @@ static double gap_of(const double *sorted, size_t len)
     return gap;
 }
 
-static void set_targets(struct observations *data, const struct history *history)
+static void set_targets(struct observations *data,
+                        const struct suggest_request *request)
 {
+    const struct history *history = request->history;
+    double missing_noise = request->has_diverged ? DIVERGED_NOISE : MISSING_NOISE;
     double sorted[BEST_MAX + LATEST_MAX] = { 0 }; /* halved: differences may overflow */
     size_t len = 0;
     for (size_t i = 0; i < data->ended; i++) {
@@ -174,7 +178,7 @@ static void set_targets(struct observations *data, const struct history *history
                       : known ? 0
                               : 1;
         data->y[i] = -logscale_log(1 + gaps / GAP_FACTOR);
-        data->noise[i] = !known                                   ? MISSING_NOISE
+        data->noise[i] = !known                                   ? missing_noise
                          : history->step[row] == HISTORY_FORECAST ? FORECAST_NOISE
                                                                   : 0;
     }
@@ -212,7 +216,7 @@ void observations_init(struct observations *data,
         observations_encode(layout, request->open + at * history->dims, data->x,
                             data->ended + i);
     }
-    set_targets(data, history);
+    set_targets(data, request);
 }
 
 void observations_fini(struct observations *data)

@@ -15,15 +15,17 @@ enum {
  * have a high acquisition value, so multiplying by a low probability would not keep the
  * search out of them. */
 #define SUCCESS_SHARE 0.8
+/* The best results often lie just before divergence. */
+#define SUCCESS_SHARE_DIVERGED 0.4
 
-static double min_log_success(const struct success_model *success)
+static double min_log_success(const struct success_model *success, bool has_diverged)
 {
     double most = 0;
     for (size_t i = 0; i < success->len; i++) {
         const struct success_node *node = &success->nodes[i];
         most = node->left == 0 && node->share > most ? node->share : most;
     }
-    return logscale_log(SUCCESS_SHARE * most);
+    return logscale_log((has_diverged ? SUCCESS_SHARE_DIVERGED : SUCCESS_SHARE) * most);
 }
 
 /* Fits the model of where trials fail. */
@@ -52,7 +54,8 @@ struct scorer scorer_of(const struct suggest_request *request,
     return (struct scorer){ .request = request,
                             .layout = layout,
                             .success = success_out,
-                            .log_success_min = min_log_success(success_out) };
+                            .log_success_min =
+                                min_log_success(success_out, request->has_diverged) };
 }
 
 void gp_candidates_init(struct gp_candidates *candidates, size_t capacity, size_t width)

@@ -189,14 +189,13 @@ static double loss_of(void *data, const double *logs, double *slope_out)
     return fit_loss(data, logs, slope_out);
 }
 
-void fit_find(struct fit *fit, double *logs_out)
+double fit_improve(struct fit *fit, double *logs, double gain_min)
 {
     size_t len = fit->dims + 2;
     double *AUTO_FREE low = mem_alloc_array(2 * len, sizeof *low);
     for (size_t i = 0; i < len; i++) {
         low[i] = -PROCESS_LOG_MAX;
         low[len + i] = PROCESS_LOG_MAX;
-        logs_out[i] = 0;
     }
     const struct bfgs_problem problem = { .len = len,
                                           .low = low,
@@ -204,6 +203,13 @@ void fit_find(struct fit *fit, double *logs_out)
                                           .value = loss_of,
                                           .data = fit,
                                           .tolerance = 1e-2,
+                                          .gain_min = gain_min,
                                           .steps_max = STEPS_MAX };
-    (void)bfgs_minimize(&problem, logs_out);
+    return bfgs_minimize(&problem, logs);
+}
+
+void fit_find(struct fit *fit, double *logs_out)
+{
+    memset(logs_out, 0, (fit->dims + 2) * sizeof *logs_out);
+    (void)fit_improve(fit, logs_out, 0);
 }

@@ -4,6 +4,7 @@
  * black-box functions", 1998). See docs/reference/samplers.md. */
 #include <math.h>
 
+#include "samplers/adapt/adapt.h"
 #include "samplers/fresh.h"
 #include "samplers/gp/gp.h"
 #include "samplers/gp/internal.h"
@@ -301,6 +302,14 @@ static enum err_code gp_suggest(const struct suggest_request *request,
     return suggest(request, false, x_out, cursor_out, err);
 }
 
+static enum err_code adapted_gp_suggest(const struct suggest_request *request,
+                                        double *x_out,
+                                        uint64_t *cursor_out,
+                                        struct err *err)
+{
+    return adapted_suggest(gp_suggest, request, x_out, cursor_out, err);
+}
+
 #define SUMMARY "Bayesian optimization with a Gaussian process and expected improvement"
 
 static const struct sampler_ops previous_gp = {
@@ -312,6 +321,17 @@ static const struct sampler_ops previous_gp = {
     .suggest = previous_suggest,
 };
 
+static const struct sampler_ops plain_gp = {
+    .name = "gp",
+    .summary = SUMMARY,
+    .learns = true,
+    .options = options,
+    .options_len = ARRAY_LEN(options),
+    .suggest = gp_suggest,
+    .since = 3,
+    .previous = &previous_gp,
+};
+
 const struct sampler_ops sampler_gp = {
     .name = "gp",
     .summary = SUMMARY,
@@ -319,7 +339,7 @@ const struct sampler_ops sampler_gp = {
     .immediate = false,
     .options = options,
     .options_len = ARRAY_LEN(options),
-    .suggest = gp_suggest,
-    .since = 3,
-    .previous = &previous_gp,
+    .suggest = adapted_gp_suggest,
+    .since = ADAPT_RULES,
+    .previous = &plain_gp,
 };

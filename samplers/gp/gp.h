@@ -394,6 +394,8 @@ double fit_loss(struct fit *fit, const double *logs, double *slope_out);
 
 /* Writes the dims + 2 log hyperparameters that minimize fit_loss. */
 void fit_find(struct fit *fit, double *logs_out);
+/* The same from a start, until a step gains less than gain_min. Returns the loss. */
+double fit_improve(struct fit *fit, double *logs, double gain_min);
 
 /* ---- log_ei.c: log expected improvement and log normal CDF, with derivatives. */
 
@@ -464,5 +466,17 @@ void training_set_init(struct training_set *training,
                        const struct history *history,
                        size_t rows);
 void training_set_fini(struct training_set *training);
+
+/* ---- dataset.c: builds the inputs of a Gaussian process from trials. */
+
+/* The trials of the training set, then open_len rows of open points. The caller sets
+ * the targets, `y`. */
+void dataset_init(struct dataset *data,
+                  const struct layout *layout,
+                  const struct history *history,
+                  const struct training_set *training,
+                  const double *open,
+                  size_t open_len);
+void dataset_fini(struct dataset *data);
 
 #endif

@@ -21,18 +21,6 @@
  * derivative by the deviation. */
 double augmented_ei_log_factor(double deviation, double noise, double *slope_out);
 
-/* ---- dataset.c: builds the inputs of a Gaussian process from trials. */
-
-/* The trials of the training set, then open_len rows of open points. The caller sets
- * the targets, `y`. */
-void dataset_init(struct dataset *data,
-                  const struct layout *layout,
-                  const struct history *history,
-                  const struct training_set *training,
-                  const double *open,
-                  size_t open_len);
-void dataset_fini(struct dataset *data);
-
 /* ---- dense variants: the variants by name, for dense.c and the files that make them.
  */
 

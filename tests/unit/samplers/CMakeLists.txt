@@ -2,6 +2,7 @@
 add_unit_test(samplers_cma test_cma.c LIBS spec_rig)
 add_unit_test(samplers_cma_order test_cma_order.c LIBS samplers)
 add_unit_test(samplers_cma_golden test_cma_golden.c LIBS spec_rig)
+add_unit_test(samplers_adapt test_adapt.c LIBS spec_rig)
 add_unit_test(samplers_auto test_auto.c LIBS spec_rig)
 add_unit_test(samplers_fresh test_fresh.c LIBS spec_rig)
 add_unit_test(samplers_gp test_gp.c LIBS samplers)

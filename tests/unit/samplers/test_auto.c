@@ -56,7 +56,7 @@ struct search {
 static void search_init(struct search *search)
 {
     *search = (struct search){
-        .sampler = sampler_auto.previous,
+        .sampler = sampler_auto.previous->previous,
         .spec = spec_rig_space("  x: {float: [0, 1]}\n  y: {float: [0, 1]}\n", "")
     };
     history_init(&search->history, 2);
