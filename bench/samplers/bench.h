@@ -29,6 +29,13 @@ enum bench_earlier {
     EARLIER_UNRELATED /* the same, with its parameters shifted at random */
 };
 
+/* What a trial reports beyond a limit of the first parameter. */
+enum bench_cliff {
+    CLIFF_NONE,
+    CLIFF_HUGE,
+    CLIFF_CHANCE /* the worst value of random points */
+};
+
 struct bench {
     const char *sampler;
     const char *options; /* more keys of `search`, as in a sweep file; "" for none */
@@ -47,6 +54,9 @@ struct bench {
     const char *recordings; /* their directory; NULL: none */
     bool irrelevant;        /* spaces get parameters without any effect */
     uint64_t diverge;       /* sweeps: percent of the trials */
+    bool linear;            /* sweeps: ranges lose their log scales */
+    uint64_t rules; /* sweeps: SWEEP_RULES of an earlier release; 0: the newest */
+    enum bench_cliff cliff;
     enum bench_guess guess;
     enum bench_earlier earlier;
     struct problems problems;

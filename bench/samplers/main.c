@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "base/num.h"
 #include "bench/samplers/bench.h"
+#include "core/spec/space.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -19,6 +20,7 @@ static const char usage[] =
     "           --recordings DIR  --irrelevant 0|1  --guess none|usual|bad\n"
     "           --earlier none|related|unrelated\n"
     "           --diverge PERCENT of the trials stay at the worst value\n"
+    "           --cliff none|huge|chance  --linear 0|1  --rules N of a release\n"
     "  spikes   regret and steps of N trials whose curves have spikes\n"
     "  quality  best values found, as JSON {problem: {label: {best: {trials: "
     "[...]}}}}\n"
@@ -80,15 +82,20 @@ struct sweep_spec *bench_spec(const struct bench *bench, const struct problem *p
                    bench->irrelevant ? IRRELEVANT : "", bench->sampler,
                    bench->options[0] != '\0' ? ", " : "", bench->options,
                    bench->stop != NULL ? bench->stop : "pruner: none", bench->more);
+    uint32_t rules = (uint32_t)bench->rules;
     const struct sweep_spec_input input = {
         .text = text,
         .text_len = strlen(text),
         .source = problem->name,
+        .rules = rules > 0 ? &rules : NULL,
         .samplers = &sampler_registry_all,
         .pruners = &pruner_registry_all,
         .command_optional = true,
     };
     bench_must(sweep_spec_parse(&input, &spec, &err), &err);
+    for (size_t i = 0; bench->linear && i < spec->space->len; i++) {
+        spec->space->params[i].log = false;
+    }
     return spec;
 }
 
@@ -151,11 +158,11 @@ static bool take_number(const char *key, const char *value, struct bench *bench)
     const struct {
         const char *key;
         uint64_t *out;
-    } counts[] = { { "--trials", &bench->trials },
-                   { "--outstanding", &bench->outstanding },
-                   { "--dims", &bench->dims },
-                   { "--diverge", &bench->diverge },
-                   { "--repeat", &bench->repeat } };
+    } counts[] = {
+        { "--trials", &bench->trials }, { "--outstanding", &bench->outstanding },
+        { "--dims", &bench->dims },     { "--diverge", &bench->diverge },
+        { "--rules", &bench->rules },   { "--repeat", &bench->repeat }
+    };
     for (size_t i = 0; i < ARRAY_LEN(counts); i++) {
         if (strcmp(key, counts[i].key) == 0) {
             take_count(value, counts[i].out);
@@ -187,6 +194,10 @@ static void take(const char *key, const char *value, struct bench *bench)
         bench->noise = take_word(value, "0|1") == 1;
     } else if (strcmp(key, "--irrelevant") == 0) {
         bench->irrelevant = take_word(value, "0|1") == 1;
+    } else if (strcmp(key, "--linear") == 0) {
+        bench->linear = take_word(value, "0|1") == 1;
+    } else if (strcmp(key, "--cliff") == 0) {
+        bench->cliff = (enum bench_cliff)take_word(value, "none|huge|chance");
     } else if (strcmp(key, "--guess") == 0) {
         bench->guess = (enum bench_guess)take_word(value, "none|usual|bad");
     } else if (strcmp(key, "--earlier") == 0) {

@@ -40,6 +40,7 @@ struct sweep {
     const struct sweep_spec *spec;
     double diverging; /* share of the trials */
     double worst_loss;
+    enum bench_cliff cliff;
     uint64_t seed;
     struct trial *trials;
     uint32_t len;
@@ -64,6 +65,14 @@ static void diverge(struct sim_curve *training, double loss, struct rng *rng)
     }
 }
 
+/* Each seed has its own limit, in the middle of the range. */
+static bool is_beyond_cliff(const struct sweep *sweep, const double *x)
+{
+    struct rng rng = rng_stream(sweep->seed, 0, STR_LIT("cliff"), RNG_TEST);
+    return sweep->cliff != CLIFF_NONE
+           && fresh_share(sweep->spec->space, 0, x[0]) > 0.4 + 0.4 * rng_uniform(&rng);
+}
+
 static const struct sim_curve *start(void *ctx, uint32_t number, const double *x)
 {
     struct sweep *sweep = ctx;
@@ -73,8 +82,9 @@ static const struct sim_curve *start(void *ctx, uint32_t number, const double *x
     struct rng rng = rng_stream(sweep->seed, number, STR_LIT("noise"), RNG_TEST);
     struct trial *trial = &sweep->trials[sweep->len++];
     trial->training = problem_train(sweep->problem, x, rng_u64(&rng));
-    if (rng_uniform(&rng) < sweep->diverging) {
-        diverge(&trial->training, sweep->worst_loss, &rng);
+    if (rng_uniform(&rng) < sweep->diverging || is_beyond_cliff(sweep, x)) {
+        diverge(&trial->training, sweep->cliff == CLIFF_HUGE ? 1e12 : sweep->worst_loss,
+                &rng);
     }
     trial->training.x = mem_dup(x, sweep->spec->space->len * sizeof *x);
     trial->finished = HUGE_VAL;
@@ -120,6 +130,7 @@ run(const struct task *task, const struct sim_sampler *sampler, uint64_t seed)
                            .spec = task->spec,
                            .diverging = (double)task->bench->diverge / 100,
                            .worst_loss = task->worst_loss,
+                           .cliff = task->bench->cliff,
                            .seed = seed };
     const struct sim_source source = { .start = start,
                                        .finish = finish,
@@ -257,7 +268,10 @@ static void time_trainings(struct task *task)
         }
         sim_curve_fini(&training);
     }
-    task->training_seconds = sum / TIMED_TRAININGS / (double)task->bench->outstanding;
+    if (task->bench->stop != NULL) {
+        task->training_seconds =
+            sum / TIMED_TRAININGS / (double)task->bench->outstanding;
+    }
 }
 
 static void add_to(json_t *lists, const char *key, double value)
@@ -301,9 +315,7 @@ void bench_sweeps(const struct bench *bench)
         struct sweep_spec *AUTO_SWEEP_SPEC spec = bench_spec(bench, problem);
         struct task task = { .bench = bench, .problem = problem, .spec = spec };
         json_t *results = json_object();
-        if (bench->stop != NULL) {
-            time_trainings(&task);
-        }
+        time_trainings(&task);
         for (uint64_t seed = bench->seed_first; seed <= bench->seed_last; seed++) {
             add_seed(&task, seed, results);
         }

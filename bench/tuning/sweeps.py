@@ -32,6 +32,12 @@ ALL = ["hpobench-car", "hpobench-segment", "hpolib-protein_structure", "nasbench
 PAIRED = [name for name in ALL
           if sum(other.split("-")[0] == name.split("-")[0] for other in ALL) == 2]
 
+# Generated functions, and two that resemble tuning. Their ranges are floats and integers.
+WITH_LOGS = ["log4", "mixcond", "mixed-valley6-2", "mixed-bowl4-16", "mixed-waves4-19",
+             "mixed-crease3-20", "mixed-waves3-24"]
+FUNCTIONS = [*WITH_LOGS, "sphere5", "rastrigin5", "branin", "hartmann6", "bowl4-7", "crease2-3",
+             "valley3-22", "branched-bowl2-5", "funnel2-14"]
+
 # Sides are arguments of `bench_samplers sweeps`, or Optuna with so many workers.
 AUTO = ("--sampler", "auto")
 WHOLE = (*AUTO, "--stop", "pruner: none")
@@ -53,6 +59,15 @@ COMPARISONS: Dict[str, Tuple[List[str], bool, Tuple[str, ...], Tuple[str, ...]]]
     "related": (PAIRED, False, (*AUTO, "--earlier", "related"), AUTO),
     "unrelated": (PAIRED, False, (*AUTO, "--earlier", "unrelated"), AUTO),
 }
+# Against the same sampler before it learnt scales and divergence.
+COMPARISONS.update({name: (names, also_irrelevant, (*AUTO, *kind), (*AUTO, *kind, "--rules", "10"))
+                    for name, names, also_irrelevant, kind in (
+                        ("adapt", ALL, True, ()),
+                        ("adapt-functions", FUNCTIONS, False, ()),
+                        ("adapt-linear", WITH_LOGS, False, ("--linear", "1")),
+                        ("adapt-huge", FUNCTIONS, False, ("--cliff", "huge")),
+                        ("adapt-chance", FUNCTIONS, False, ("--cliff", "chance")),
+                        ("adapt-collapse", ALL + FUNCTIONS, False, DIVERGING))})
 
 
 def optuna_sweep(problem: Any, workers: int, seed: int) -> Dict[str, float]:
@@ -131,9 +146,11 @@ def report(runner: Runner, comparison: str, only: List[str]) -> str:
                 waits.append(sum(ours[name]["seconds"]) / sum(theirs[name]["seconds"]))
     held_out = [p[-1] for name, p in chances.items() if name.rstrip("+") in HELD_OUT] or [math.nan]
     means = [statistics.mean(column) for column in zip(*chances.values())]
+    last = [p[-1] for p in chances.values()]
+    error = statistics.stdev(last) / len(last) ** 0.5 if len(last) > 1 else math.nan
     worst = min(chances, key=lambda name: chances[name][-1])
     return (f"| {comparison} | {' | '.join(f'{p:.2f}' for p in means)}"
-            f" | {statistics.mean(held_out):.2f}"
+            f" | {error:.3f} | {statistics.mean(held_out):.2f}"
             f" | {chances[worst][-1]:.2f} {worst} | {statistics.median(trials):.0f} |"
             + (f" {statistics.mean(waits):.1f} |" if waits else " – |"))
 
@@ -148,12 +165,13 @@ def main() -> None:
     parser.add_argument("--trials", choices=MARKS, default=MARKS[-1])
     parser.add_argument("--workers", type=int, default=8)
     parser.add_argument("--first-seed", type=int, default=1001)
-    parser.add_argument("--problems", default=",".join(ALL))
+    parser.add_argument("--problems", default=",".join(ALL + FUNCTIONS))
     args = parser.parse_args()
-    runner = Runner(args.build, ["--tables", args.tables, "--recordings", args.recordings],
+    data = ["--tables", args.tables, "--recordings", args.recordings, "--made", "1..24"]
+    runner = Runner(args.build, data,
                     range(args.first_seed, args.first_seed + args.seeds), args.workers, args.trials)
-    titles = ["comparison", *(f"P, {mark}" for mark in runner.marks), f"held out, {args.trials}",
-              f"worst, {args.trials}", "trials", "time ratio"]
+    titles = ["comparison", *(f"P, {mark}" for mark in runner.marks), "standard error",
+              f"held out, {args.trials}", f"worst, {args.trials}", "trials", "time ratio"]
     print(f"| {' | '.join(titles)} |")
     print("| --- " * len(titles) + "|")
     for comparison in args.comparisons:
