@@ -94,7 +94,8 @@ double scale_place(const struct param_scale *scale, double value)
                  : scale->log           ? logscale_log(value)
                                         : value;
     double place = scale->half > 0 ? (0.5 * own - scale->from) / scale->half : 0.5;
-    return place < 0 ? 0 : place > 1 ? 1 : place;
+    return logscale_warp(scale->space->params[scale->param].warp,
+                         clamp_f64(place, 0, 1));
 }
 
 double scale_value(const struct param_scale *scale, double place)
@@ -103,7 +104,7 @@ double scale_value(const struct param_scale *scale, double place)
     if (scale->choices > 0) {
         return place;
     }
-    double own = 2 * (scale->from + place * scale->half);
+    double own = 2 * (scale->from + logscale_unwarp(param->warp, place) * scale->half);
     if (scale->rank_of != NULL) {
         double rank = floor(own + 0.5);
         rank = rank < 0 ? 0 : rank;

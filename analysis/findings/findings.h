@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "analysis/analysis.h"
+#include "analysis/failures.h"
 #include "base/json.h"
 #include "core/reduce.h"
 #include "core/repeat.h"
@@ -178,6 +179,17 @@ void ranges_find(const struct trials *trials,
                  size_t best,
                  const bool *lasting,
                  struct range *ranges_out);
+
+/* ---- learnt.c: linear ranges that act on a log scale, and where training diverges. */
+
+struct learnt {
+    struct space space;     /* the trials', with a warp for each such range */
+    struct rule divergence; /* a threshold, whose trait is a parameter; or none */
+    double least_diverged;  /* the least loss that counts as diverged */
+};
+
+struct learnt learnt_find(const struct trials *trials);
+void learnt_fini(struct learnt *learnt);
 
 /* ---- rereading.c: whether the best report or a trailing mean clearly selects another
  * trial than the last report does. Curves hold losses: less is better. */

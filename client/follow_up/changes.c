@@ -76,17 +76,22 @@ static bool is_unimportant(const json_t *importance, const char *name)
     return unimportant;
 }
 
-static bool is_on_bound(const json_t *findings, const char *name, enum side side)
+/* In a list of the findings; NULL: there is none. */
+static const json_t *find_item(const json_t *list, const char *name, enum side side)
 {
-    const json_t *bounds = json_object_get(findings, "bounds");
-    for (size_t i = 0; i < json_array_size(bounds); i++) {
-        const json_t *bound = json_array_get(bounds, i);
-        if (strcmp(json_text(bound, "parameter"), name) == 0
-            && strcmp(json_text(bound, "side"), side_name(side)) == 0) {
-            return true;
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const json_t *item = json_array_get(list, i);
+        if (strcmp(json_text(item, "parameter"), name) == 0
+            && strcmp(json_text(item, "side"), side_name(side)) == 0) {
+            return item;
         }
     }
-    return false;
+    return NULL;
+}
+
+static bool is_on_bound(const json_t *findings, const char *name, enum side side)
+{
+    return find_item(json_object_get(findings, "bounds"), name, side) != NULL;
 }
 
 /* The bound itself when `range` does not narrow it. */
@@ -121,6 +126,23 @@ move_bounds(const struct param *param, const json_t *range, struct change *chang
     }
 }
 
+/* A range that gets a log scale is also widened on it. */
+static void change_range(const struct param *param,
+                         const json_t *findings,
+                         const json_t *range,
+                         struct change *change)
+{
+    const json_t *scale =
+        find_item(json_object_get(findings, "scales"), param->name, SIDE_LOWER);
+    struct param scaled = *param;
+    change->acts_on_log_scale =
+        scale != NULL && json_number_value(json_object_get(scale, "pole")) == 0;
+    scaled.log |= change->acts_on_log_scale && param->low > 0;
+    move_bounds(&scaled, range, change);
+    change->gets_log_scale = change->acts_on_log_scale && param->step == 0
+                             && fmax(param->low, change->bounds[SIDE_LOWER]) > 0;
+}
+
 struct change change_find(const struct space *space,
                           size_t param,
                           const struct change_evidence *evidence)
@@ -139,7 +161,7 @@ struct change change_find(const struct space *space,
                    && space_cardinality(space, param) != 1 && !is_named(space, param)
                    && is_unimportant(evidence->importance, p->name);
     if (!change.fixed && limits_apply(space, param)) {
-        move_bounds(p, range, &change);
+        change_range(p, evidence->findings, range, &change);
     }
     if (json_object_get(evidence->best, p->name) == NULL && p->has_guess) {
         change.guess = p->guess;
@@ -155,7 +177,7 @@ struct change change_dropped(const struct change *change)
 
 bool change_alters_range(const struct change *change)
 {
-    return change->fixed || !isnan(change->bounds[SIDE_LOWER])
+    return change->fixed || change->gets_log_scale || !isnan(change->bounds[SIDE_LOWER])
            || !isnan(change->bounds[SIDE_UPPER]);
 }
 
@@ -252,7 +274,7 @@ static void print_range(const struct param *param,
         }
         strbuf_adds(out, side == SIDE_LOWER ? ", " : "]");
     }
-    strbuf_adds(out, param->log ? ", scale: log" : "");
+    strbuf_adds(out, param->log || change->gets_log_scale ? ", scale: log" : "");
     if (param->step > 0) {
         strbuf_adds(out, ", step: ");
         print_number(param->step, integer, out);
@@ -329,4 +351,10 @@ void change_explain(const struct param *param,
     }
     explain_side(param, change, SIDE_LOWER, sweep, out);
     explain_side(param, change, SIDE_UPPER, sweep, out);
+    if (change->acts_on_log_scale) {
+        strbuf_addf(out, "it acted on a log scale in %s%s\n", sweep,
+                    change->gets_log_scale
+                        ? ""
+                        : "; `scale: log` needs a lower bound above 0, and no step");
+    }
 }

@@ -465,9 +465,10 @@ static char *list_changes(const struct follow_up *next)
         if (change_alters_range(change)) {
             strbuf_addf(&text, "%s%s %s", text.len > 0 ? ", " : "",
                         space->params[p].name,
-                        change->fixed ? "fixed"
-                        : widened     ? "widened"
-                                      : "narrowed");
+                        change->fixed            ? "fixed"
+                        : change->gets_log_scale ? "on a log scale"
+                        : widened                ? "widened"
+                                                 : "narrowed");
         }
     }
     return mem_strdup(strbuf_cstr(&text));

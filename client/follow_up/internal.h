@@ -23,6 +23,8 @@ struct change {
     bool fixed;             /* at the guess */
     double bounds[SIDE_NR]; /* as the program gets them; NaN: as before */
     bool on_bound[SIDE_NR]; /* the best trials were on the old one */
+    bool acts_on_log_scale; /* although its range was linear … */
+    bool gets_log_scale;    /* … which needs a lower bound above 0 */
 };
 
 struct change change_find(const struct space *space,

@@ -56,6 +56,36 @@ static void print_bound(const json_t *findings, const json_t *bound, struct strb
                          : ": a wider range may give better results");
 }
 
+static void print_scale(const json_t *findings, const json_t *scale, struct strbuf *out)
+{
+    const char *name = json_text(scale, "parameter");
+    bool is_above = strcmp(json_text(scale, "side"), "lower") == 0;
+    bool is_from_zero = number_at(scale, "pole") == 0;
+    UNUSED(findings);
+    strbuf_addf(out, "%s%s%s acts on a log scale, but its range is linear",
+                is_above       ? ""
+                : is_from_zero ? "-"
+                               : "1 - ",
+                name, is_above && !is_from_zero ? " - 1" : "");
+    if (is_above && is_from_zero) {
+        strbuf_addf(out, ": `scale: log`%s may find good values sooner",
+                    number_at(scale, "bound") == 0 ? " from a bound above 0" : "");
+    }
+}
+
+static void
+print_divergence(const json_t *findings, const json_t *region, struct strbuf *out)
+{
+    UNUSED(findings);
+    strbuf_addf(out,
+                "%.0f of %.0f trials with %s %s %.3g diverged or learnt little: they "
+                "gave %.3g or worse",
+                number_at(region, "diverged"), number_at(region, "trials"),
+                json_text(region, "parameter"),
+                strcmp(json_text(region, "side"), "upper") == 0 ? ">=" : "<",
+                number_at(region, "from"), number_at(region, "value"));
+}
+
 /* An estimate cannot distinguish noise from a rough objective, so its wording is
  * cautious. */
 static void print_noise(const json_t *findings, const json_t *gap, struct strbuf *out)
@@ -314,7 +344,10 @@ void findings_put_notes(json_t *findings)
     add_note(findings, "repeated", json_object_get(findings, "repeated"),
              print_repeated);
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
-    add_note(findings, "read", json_object_get(findings, "read"), print_read);
+    /* The curves of such a sweep have points that do not count. */
+    if (json_str(json_object_get(findings, "warnings"), "overrun") == NULL) {
+        add_note(findings, "read", json_object_get(findings, "read"), print_read);
+    }
     /* One note is enough, and the warning names the trials. */
     if (json_str(json_object_get(findings, "warnings"), WARNING_CODE_CHANGE) == NULL) {
         bool is_edit = json_object_get(findings, "edit") != NULL;
@@ -339,4 +372,10 @@ void findings_put_notes(json_t *findings)
     for (size_t i = 0; i < json_array_size(bounds); i++) {
         add_note(findings, "bound", json_array_get(bounds, i), print_bound);
     }
+    const json_t *scales = json_object_get(findings, "scales");
+    for (size_t i = 0; i < json_array_size(scales); i++) {
+        add_note(findings, "scale", json_array_get(scales, i), print_scale);
+    }
+    add_note(findings, "divergence", json_object_get(findings, "divergence"),
+             print_divergence);
 }

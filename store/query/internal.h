@@ -140,6 +140,15 @@ void reports_put_finding(const struct subject *subject,
                          double noise,
                          json_t *findings);
 
+/* ---- findings_learnt.c */
+
+struct learnt;
+
+/* Adds `scales` and `divergence`, if there are any. */
+void findings_put_learnt(const struct trials *trials,
+                         const struct learnt *learnt,
+                         json_t *findings);
+
 /* ---- resumed.c */
 
 /* Sets `cpu_ms`, `memory_bytes` and `duration_ms`. */

@@ -45,6 +45,7 @@ struct inquiry {
     const struct ranked_trial **results; /* NULL entries: the trial has none */
     struct noise noise;
     struct noise_pool pool;
+    struct learnt learnt; /* the sample then has its scales */
 };
 
 static void inquiry_fini(struct inquiry *inquiry)
@@ -55,6 +56,7 @@ static void inquiry_fini(struct inquiry *inquiry)
     mem_free(inquiry->values);
     mem_free(inquiry->x);
     mem_free(inquiry->results);
+    learnt_fini(&inquiry->learnt);
 }
 
 /* ---- the sample ---- */
@@ -716,13 +718,19 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
     if (subject_is_logged(subject) && inquiry->trials.space->len == 0) {
         return;
     }
+    put_edit(inquiry, result);
+    /* Logged runs have no typed ranges, and an edit may explain far worse results. */
+    if (!inquiry->trials.inferred && json_object_get(result, "edit") == NULL) {
+        inquiry->learnt = learnt_find(&inquiry->trials);
+        inquiry->trials.space = &inquiry->learnt.space;
+        findings_put_learnt(&inquiry->trials, &inquiry->learnt, result);
+    }
     if (objectives_of(inquiry) == 1) {
         put_noise(inquiry, result);
         put_lead(inquiry, result);
         put_runs(inquiry, result);
         put_repeated(inquiry, result);
     }
-    put_edit(inquiry, result);
     put_resumed_at(&inquiry->reader->db, result,
                    inquiry->columns->runs[inquiry->best[0]], subject->objective.metric);
     if (as_in_file && inquiry->ranking->spec == NULL) {

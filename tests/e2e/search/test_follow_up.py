@@ -121,4 +121,27 @@ search: {sampler: grid}
     lab.fails("init", "--from", "none", status=1, says="has no best trial")
 
 
-main(changes, collapse, restrictions_and_earlier_results, chain, no_results)
+def scales_and_divergence(lab):
+    """Only `x` is really linear, and training diverges above 0.8."""
+    lab.write("f.awk", 'BEGIN { print "loss=" (x > 0.8 ? 1e6 : (log(lr / 2e-4)^2 '
+                       '+ log((1 - gamma) / 2e-3)^2) / 5 + 9 * (x - 0.7)^2) }')
+    said = run(lab, lab.write("s.yaml", """sweep: 1
+name: s
+project: {package: false}
+command: awk -v lr={lr} -v gamma={gamma} -v x={x} -f f.awk
+objective: {metric: loss}
+space: {lr: {float: [1e-5, 0.01]}, gamma: {float: [0.9, 0.9999]}, x: {float: [0.001, 1]}}
+search: {seed: 1}
+run: {parallel: 1}
+budget: {trials: 50}
+""")).out
+    assert lab.json("best", "s")["value"] < 0.05, said
+    assert "bound" not in said and "x acts" not in said, said
+    assert "lr acts on a log scale" in said and "1 - gamma acts on a log" in said, said
+    assert 0.75 < float(re.search(r"trials with x >= (\S+) diverged", said)[1]) < 0.85, said
+    lab.check_replay()
+    text = lab.winnow("init", "--from", "s", "-o", "-").out
+    equal(re.findall(r"(\w+): {float.*scale: log", text), ["lr"])
+
+
+main(scales_and_divergence, changes, collapse, restrictions_and_earlier_results, chain, no_results)
