@@ -41,7 +41,7 @@ add_path(struct inference *init, const char *kind, const char *path, const char 
 {
     AUTO_FREE char *inner =
         path != NULL ? project_path_inside(init->workdir, path) : NULL;
-    bool is_own = inner != NULL || str_contains(str_from(path), "{run_id}");
+    bool is_own = inner != NULL || (path != NULL && strstr(path, "{run_id}") != NULL);
     if (!is_own || path[0] == '*' || path[0] == '~' || strchr(path, '$') != NULL
         || (path[0] == '\0' && below[0] == '\0')) {
         return false;
