@@ -29,7 +29,5 @@ extern const struct sampler_ops sampler_gp;
 /* How well `gp` predicts each of the better trials from all others: the mean squared
  * error, where results have variance 1. */
 double gp_held_out_error(const struct suggest_request *request);
-/* Up to this error, the results are smooth enough for `gp`. */
-#define GP_ERROR_MAX 0.3
 
 #endif

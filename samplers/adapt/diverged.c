@@ -23,6 +23,11 @@ enum {
 #define PLATEAU_NARROW  0.03
 #define PLATEAU_WIDE    0.1
 #define PLATEAU_DENSITY 3.0
+/* The flat rim of a smooth well is no plateau, because it shows the way. There, the
+ * upper quartile of the other results is beyond this share of the range, or
+ * gp_held_out_error is small. */
+#define QUARTILE_SHARE 0.7
+#define SMOOTH_ERROR   0.15
 
 /* `least` is the lowest loss from which a gap may start. */
 static double find_gap(const double *sorted, size_t len, double least)
@@ -38,13 +43,17 @@ static double find_gap(const double *sorted, size_t len, double least)
 
 static double find_plateau(const double *sorted, size_t len, double share)
 {
-    double edge = sorted[len - 1] - share * (sorted[len - 1] - sorted[0]);
+    double range = sorted[len - 1] - sorted[0];
+    double edge = sorted[len - 1] - share * range;
     size_t below = len;
     while (below > 0 && sorted[below - 1] >= edge) {
         below--;
     }
     bool is_dense = (double)(len - below) >= PLATEAU_DENSITY * share * (double)len;
-    return is_dense && len - below >= GROUP_MIN && below >= GROUP_MIN ? edge : HUGE_VAL;
+    bool is_apart = sorted[below * 3 / 4] - sorted[0] <= QUARTILE_SHARE * range;
+    return is_dense && is_apart && len - below >= GROUP_MIN && below >= GROUP_MIN
+               ? edge
+               : HUGE_VAL;
 }
 
 double
@@ -70,10 +79,9 @@ diverged_limit(const struct space *space, const struct history *history, size_t 
     }
     limit = fmin(find_plateau(losses, len, PLATEAU_NARROW),
                  find_plateau(losses, len, PLATEAU_WIDE));
-    /* The flat rim of a smooth well still shows the way. */
     const struct suggest_request known = { space, .history = history,
                                            .history_len = rows };
-    return limit < HUGE_VAL && gp_held_out_error(&known) > GP_ERROR_MAX ? limit
+    return limit < HUGE_VAL && gp_held_out_error(&known) > SMOOTH_ERROR ? limit
                                                                         : HUGE_VAL;
 }
 

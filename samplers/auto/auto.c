@@ -34,6 +34,9 @@ enum {
     LAG = 4            /* … and so many later for each open one */
 };
 
+/* With a smaller gp_held_out_error the process is asked, not the ensemble. */
+#define GP_ERROR_MAX 0.3
+
 /* Trials that go to TPE whatever its share, so that there is something to compare. */
 static bool is_always_tpe(uint32_t trial)
 {
