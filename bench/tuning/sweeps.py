@@ -131,7 +131,7 @@ def better(ours: List[float], theirs: List[float]) -> float:
 
 def report(runner: Runner, comparison: str, only: List[str]) -> str:
     names, also_irrelevant, one, other = COMPARISONS[comparison]
-    names = [name for name in names if name in only]
+    names = [name for name in names if name in only + FUNCTIONS]
     waits: List[float] = []
     chances: Dict[str, List[float]] = {}
     trials: List[float] = []
@@ -165,7 +165,7 @@ def main() -> None:
     parser.add_argument("--trials", choices=MARKS, default=MARKS[-1])
     parser.add_argument("--workers", type=int, default=8)
     parser.add_argument("--first-seed", type=int, default=1001)
-    parser.add_argument("--problems", default=",".join(ALL + FUNCTIONS))
+    parser.add_argument("--problems", default=",".join(ALL), help="of the recorded ones")
     args = parser.parse_args()
     data = ["--tables", args.tables, "--recordings", args.recordings, "--made", "1..24"]
     runner = Runner(args.build, data,
