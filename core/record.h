@@ -299,6 +299,7 @@ struct rec_result {
 struct rec_steps {
     int64_t first, last;
     int64_t longest; /* from the first step of one attempt to its last; 0: not known */
+    int64_t stall;   /* from the last attempt's best value to its end */
 };
 
 /* The attempt's end; `state` is what the trial became: final, or TRIAL_QUEUED when it

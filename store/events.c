@@ -361,6 +361,7 @@ static void ended(struct codec *c, struct rec_ended *r)
         I64(r->steps.first);
         I64(r->steps.last);
         I64(r->steps.longest);
+        I64(r->steps.stall);
     }
     results(c, &r->results, &r->results_len);
 }

@@ -69,7 +69,7 @@ static void find_region(const struct space *space,
                                          has_diverged, history->len);
         double found = (double)rule.inside_failed;
         if (rule.len == 1 && rule.conditions[0].kind != CONDITION_HAS
-            && found >= PRECISION_MIN * (double)rule.inside
+            && found >= FAILURES_MIN && found >= PRECISION_MIN * (double)rule.inside
             && found >= RECALL_MIN * (double)diverged
             && rule.inside_failed > learnt->divergence.inside_failed) {
             learnt->divergence = rule;

@@ -589,7 +589,7 @@ static enum err_code infer_command(struct infer_input input,
 }
 
 /* As draft_program, but from the source alone. */
-static char *find_leftover(char *const *command, size_t skip)
+static void find_faults(char *const *command, size_t skip, struct resume_faults *faults)
 {
     struct infer_result result = { .text = NULL };
     CLEANUP(init_fini)
@@ -598,7 +598,7 @@ static char *find_leftover(char *const *command, size_t skip)
                               .checks_sweep = true };
     init_program(&init, command, skip);
     if (!resume_is_conceivable(&init.program)) {
-        return NULL;
+        return;
     }
     init.facts = program_source(&init.program, "", &init.source);
     init.usage =
@@ -606,7 +606,9 @@ static char *find_leftover(char *const *command, size_t skip)
     given_read(&init.program, &init.usage, &init.settings, &init.given);
     facts_find_uses(&init);
     resume_find(&init);
-    return mem_strdup(resume_find_leftover(&init));
+    faults->leftover = mem_strdup(resume_find_leftover(&init));
+    faults->repeats_epochs |=
+        init.resume.epochs != NULL || init.resume.epochs_flag != NULL;
 }
 
 static bool has_python_command(char *const *command, size_t skip)
@@ -617,13 +619,14 @@ static bool has_python_command(char *const *command, size_t skip)
     return shell_line_split(&draft, command, skip, &line);
 }
 
-char *infer_leftover_checkpoint(char *const *command)
+struct resume_faults infer_resume_faults(char *const *command)
 {
-    char *found = find_leftover(command, 0);
-    for (size_t i = 1; found == NULL && has_python_command(command, i); i++) {
-        found = find_leftover(command, i);
+    struct resume_faults faults = { .leftover = NULL };
+    for (size_t i = 0;
+         faults.leftover == NULL && (i == 0 || has_python_command(command, i)); i++) {
+        find_faults(command, i, &faults);
     }
-    return found;
+    return faults;
 }
 
 /* 3 for typed ranges, 2 for a known hyperparameter, 1 for a guess, 0 if nothing is

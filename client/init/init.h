@@ -378,9 +378,14 @@ enum err_code infer_sweep_file(struct infer_input input,
                                struct infer_result *result,
                                struct err *err) MUST_USE;
 
-/* An existing checkpoint that a sweep's command loads if it exists, seen from the
- * current directory. Owned; NULL: none, or unknown. It does not run the program. */
-char *infer_leftover_checkpoint(char *const *command) MUST_USE;
+/* What the source of a sweep's command shows, seen from the current directory. */
+struct resume_faults {
+    char *leftover;      /* a checkpoint that it loads if it exists; owned, or NULL */
+    bool repeats_epochs; /* it trains all of them again after resuming */
+};
+
+/* It does not run the program. */
+struct resume_faults infer_resume_faults(char *const *command) MUST_USE;
 
 /* ---- backup.c: directories that hold users' files at DIRECTORY/REAL_PATH. `paths` is
  * an object whose keys are real paths. *dir_out is absolute and owned. */

@@ -67,9 +67,9 @@ enum err_code spec_file_warn(const struct spec_file *file,
                              warn_fn *warn,
                              struct err *err) MUST_USE;
 
-/* Warns of a checkpoint that all trials would load. Separate, because it is only for a
- * sweep with trials to start. Those that ran since `first_start_ms` (0: none) may have
- * written it. */
+/* Warns of a checkpoint that all trials would load, and of epochs that they would
+ * repeat. Separate, because it is only for a sweep with trials to start. Those that ran
+ * since `first_start_ms` (0: none) may have written it. */
 void spec_file_warn_of_checkpoint(const struct spec_file *file,
                                   const struct sweep_spec *spec,
                                   int64_t first_start_ms,

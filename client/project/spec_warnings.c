@@ -241,21 +241,21 @@ static void warn_of_bypassed_inputs(const struct spec_file *file,
 /* ---- checkpoints ---- */
 
 /* Changes the current directory meanwhile, so other threads must not run. */
-static char *find_leftover(const struct command_template *command,
-                           const char *directory)
+static struct resume_faults find_faults(const struct command_template *command,
+                                        const char *directory)
 {
     AUTO_FREE char *here = NULL;
     AUTO_VEC VEC(char *) words = { 0 };
     if (fsx_real_path(".", &here, NULL) != ERR_OK || chdir(directory) != 0) {
-        return NULL;
+        return (struct resume_faults){ .leftover = NULL };
     }
     for (size_t i = 0; i < command_words_len(command); i++) {
         vec_push(&words, unconst(command_word(command, i)));
     }
     vec_push(&words, NULL);
-    char *path = infer_leftover_checkpoint(words.ptr);
+    struct resume_faults faults = infer_resume_faults(words.ptr);
     IGNORE_ERR(chdir(here), "it was just resolved");
-    return path;
+    return faults;
 }
 
 void spec_file_warn_of_checkpoint(const struct spec_file *file,
@@ -269,7 +269,13 @@ void spec_file_warn_of_checkpoint(const struct spec_file *file,
     }
     AUTO_FREE char *top = fsx_path_join(file->directory, spec->project.path);
     AUTO_FREE char *directory = project_workdir(&spec->project, top);
-    AUTO_FREE char *path = find_leftover(spec->command, directory);
+    struct resume_faults faults = find_faults(spec->command, directory);
+    AUTO_FREE char *path = faults.leftover;
+    if (faults.repeats_epochs && spec->run.checkpoint != CHECKPOINT_NONE
+        && spec->run.epochs == 0 && spec->run.epochs_param == 0) {
+        warn("warning: the program trains all its epochs again when it resumes, so an "
+             "interrupted trial would train too long: set run.epochs to their number");
+    }
     if (path == NULL || command_names_path(spec->command, path)) {
         return;
     }

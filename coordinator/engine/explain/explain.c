@@ -484,7 +484,7 @@ static void describe_retries(const struct trial *trial, struct explain_trial *ou
                       && ARRAY_LEN(rows) <= EXPLAIN_RETRIES_MAX,
                   "one row a cause");
     memcpy(out->retries, rows, sizeof rows);
-    if (trial->state == TRIAL_FINISHED) {
+    if (trial->state == TRIAL_FINISHED && trial->last_end == END_EXITED) {
         out->retries[0].used--; /* its last attempt ended well */
     }
     out->retries_len = ARRAY_LEN(rows);

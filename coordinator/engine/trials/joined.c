@@ -322,6 +322,9 @@ void joined_add(struct joined *joined,
         part->last_seq = point.seq;
         part->last = point.value;
     }
+    if (!part->any || objective_better(objective, point.value, part->peak.value)) {
+        part->peak = (struct joined_best){ point.step, point.value };
+    }
     part->any = true;
     bool is_later = part != joined->parts.ptr;
     if (read > READ_MEAN || (read == READ_LAST && is_later)) {

@@ -70,6 +70,7 @@ struct joined_part {
     int64_t last_step;           /* of the point numbered last */
     uint64_t last_seq;
     double last;
+    struct joined_best peak;      /* its best point, whatever the objective reads */
     VEC(struct joined_best) best; /* by step, each better than all before */
     /* By seq: all of a later attempt, and the first one's last for a trailing mean. */
     VEC(struct joined_point) recent;

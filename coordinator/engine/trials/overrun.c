@@ -36,6 +36,7 @@ static struct rec_steps steps_of(const struct attempt *attempt)
         if (part->any && part->first_step >= 0 && part->top_step <= INT64_MAX / 4) {
             steps.first = min_i64(steps.first, part->first_step);
             steps.last = part->top_step;
+            steps.stall = part->top_step - part->peak.step;
             steps.longest = max_i64(steps.longest, part->top_step - part->first_step);
         }
     }
@@ -46,7 +47,7 @@ static struct rec_steps steps_of(const struct attempt *attempt)
 struct usual {
     int64_t length;       /* of each one's longest attempt; 0: none, or they differ */
     uint32_t undisturbed; /* runs of one attempt */
-    bool is_proven;       /* a resumed attempt of that length went beyond the others */
+    int64_t stall;        /* the same in all; else 0 */
 };
 
 static bool is_evidence(const struct trial *run)
@@ -74,9 +75,10 @@ static struct usual usual_of(const struct sweep *sweep, struct rec_steps steps)
                 || steps.last - steps.first <= length) {
                 return (struct usual){ .length = 0 };
             }
+            bool agrees = usual.length == 0 || usual.stall == run->steps.stall;
+            usual.stall = agrees ? run->steps.stall : 0;
             usual.length = length;
             usual.undisturbed += is_undisturbed(run);
-            usual.is_proven |= !is_undisturbed(run);
         }
     }
     return usual;
@@ -156,8 +158,11 @@ static int64_t find_last_step(const struct attempt *attempt, bool has_exited)
         bool has_run_all = has_exited && steps.longest == usual.length;
         /* In jobs that are too short for it, no attempt exits. */
         bool is_endless = steps.last - steps.first > 2 * usual.length + 1;
-        bool is_sure = usual.undisturbed >= UNDISTURBED_MIN
-                       && (has_run_all || is_endless || usual.is_proven);
+        /* A program's own early stopping ends each run equally long after its best. */
+        bool may_stop_early =
+            usual.stall > 0 && (!has_exited || steps.stall == usual.stall);
+        bool is_sure = usual.undisturbed >= UNDISTURBED_MIN && !may_stop_early
+                       && (has_run_all || is_endless);
         length = is_sure && is_comparable(trial) ? usual.length : 0;
     }
     return length > 0 && steps.last > steps.first + length ? steps.first + length : 0;
@@ -224,9 +229,12 @@ void overrun_see_end(struct engine *engine,
 static bool has_value_of_overrun(const struct trial *trial)
 {
     struct rec_steps steps = trial->steps;
-    return trial->state == TRIAL_FINISHED && !trial->was_excluded && is_evidence(trial)
-           && trial->runs == NULL && trial->step > steps.first + steps.longest
-           && usual_of(trial->sweep, steps).undisturbed >= UNDISTURBED_MIN
+    if (trial->state != TRIAL_FINISHED || trial->was_excluded || !is_evidence(trial)
+        || trial->runs != NULL || trial->step <= steps.first + steps.longest) {
+        return false;
+    }
+    struct usual usual = usual_of(trial->sweep, steps);
+    return usual.undisturbed >= UNDISTURBED_MIN && usual.stall == 0
            && is_comparable(trial);
 }
 

@@ -75,6 +75,26 @@ static bool is_at_likely_step(const struct run_reading *reading,
     return stmt_i64(row, 0) != 0;
 }
 
+/* The point with the run's value, if later ones did not count. */
+static position_list last_counted(const struct run_reading *reading,
+                                  const struct result_run *run)
+{
+    position_list positions = { 0 };
+    double last = run->value;
+    if (isnan(run->value) || !has_own_latest(run)
+        || !run_metric_read(reading->db, run, reading->key, READ_LAST, &last)
+        || last == run->value) {
+        return positions;
+    }
+    AUTO_VEC run_curve curve = run_curve_read(reading->db, run, reading->key);
+    for (size_t i = curve.len; i-- > 0 && positions.len == 0;) {
+        if (curve.ptr[i].value == run->value) {
+            vec_push(&positions, (struct position){ .step = curve.ptr[i].step });
+        }
+    }
+    return positions;
+}
+
 /* None if the last values count. A single report selects no step. */
 static position_list selected_positions(const struct run_reading *reading,
                                         const struct result_run *run)
@@ -83,7 +103,7 @@ static position_list selected_positions(const struct run_reading *reading,
     enum objective_read read = reading->read;
     size_t window = objective_read_window(read);
     if (read == READ_LAST) {
-        return positions;
+        return last_counted(reading, run);
     }
     if (window == 0 && reading->likely_step > 0 && is_at_likely_step(reading, run)) {
         vec_push(&positions, (struct position){ .step = reading->likely_step });

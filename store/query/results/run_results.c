@@ -17,7 +17,8 @@ enum {
     COL_OWN_VALUE,
     COL_VALUE,
     COL_STEP,
-    COL_FAILED
+    COL_FAILED,
+    COL_ATTEMPTS
 };
 
 struct result_source {
@@ -59,7 +60,9 @@ read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out
                                          .likely_step = col_i64(row, COL_STEP) };
     out->value = col_f64(row, COL_VALUE);
     out->uses_median = facts.uses_median;
-    bool differs = even_so || out->run.has_children || facts.read != READ_LAST;
+    /* A resumed trial may have points beyond its last step. */
+    bool differs = even_so || out->run.has_children || facts.read != READ_LAST
+                   || col_i64(row, COL_ATTEMPTS) > 1;
     if (differs && facts.has_objective && !reads_last) {
         out->reading.metric = out->metric = mem_strdup(col_text(row, COL_METRIC));
     }

@@ -100,7 +100,7 @@ def removal_takes_the_homes_checkpoints(lab):
 # Every start trains for six epochs. The trial with the lowest rate fails once, after its fourth.
 ALL_AGAIN = """done=$(cat $WINNOW_CHECKPOINT_DIR/done 2>/dev/null || echo 0)
 for epoch in $(seq $((done + 1)) $((done + 6))); do
-    echo "epoch=$epoch score=$(($1 * epoch))"
+    echo "epoch=$epoch score=$(($1 * epoch)) seen=$epoch"
     echo $epoch >$WINNOW_CHECKPOINT_DIR/done
     [ $1.$epoch.$WINNOW_ATTEMPT != 8.4.1 ] || exit 1
     %s
@@ -125,11 +125,14 @@ def run_all_again(lab, rates, keys="", code=":"):
 
 def extra_epochs_do_not_count(lab):
     equal(run_all_again(lab, "{choice: [10, 9, 8]}"), [("finished", 48, False)])
+    metrics = lab.json("show", "s/2")["metrics"]
+    equal((metrics["score"], metrics["seen"]), (48, 6))
 
 
 def stated_epochs_stop_the_trial(lab):
     equal(run_all_again(lab, "{choice: [8, 10]}", ", epochs: 6", "[ $epoch != 7 ] || sleep 600"),
           [("finished", 48, False)])
+    assert " 1 counted as failed" in lab.winnow("explain", "s/0").out
 
 
 def extra_epochs_are_noticed_later(lab):

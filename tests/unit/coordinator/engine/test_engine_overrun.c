@@ -2,6 +2,7 @@
 /* test_engine_overrun.c – resumed trials that train longer than the others. */
 #include <string.h>
 
+#include "base/minmax.h"
 #include "tests/lib/engine_rig.h"
 #include "tests/lib/test.h"
 
@@ -16,7 +17,8 @@ struct story {
     struct rig rig;
     struct attempt_key key;
     uint64_t seq;
-    double offset; /* a loss is this less the step */
+    double offset;     /* a loss is this less the step … */
+    int64_t best_step; /* … and does not improve after this one */
 };
 
 static const struct record *last_of(const struct story *story, enum record_kind kind)
@@ -39,7 +41,7 @@ static void report(struct story *story, struct report entry)
 
 static void begin(struct story *story, const char *file)
 {
-    *story = (struct story){ .offset = 100 };
+    *story = (struct story){ .offset = 100, .best_step = INT64_MAX };
     rig_init(&story->rig);
     rig_submit(&story->rig, file);
     rig_hello(&story->rig, 1, "a", 1, 1);
@@ -62,7 +64,7 @@ static int64_t train(struct story *story, int64_t from, int64_t to)
                                    .started = { .time_ms = 1, .resumed = from > 1 } });
     size_t stops = rig_records(&story->rig, REC_STOP_REQUESTED);
     for (int64_t step = from; step <= to; step++) {
-        double value = story->offset - (double)step;
+        double value = story->offset - (double)min_i64(step, story->best_step);
         report(story, (struct report){ .points = { .len = 1,
                                                    .names = &metric,
                                                    .names_len = 1,
@@ -135,7 +137,8 @@ static void test_value_is_that_of_the_usual_end(void **state)
     }
 }
 
-static void test_later_trials_are_stopped(void **state)
+/* It may yet show that lengths differ. */
+static void test_a_later_trial_is_not_stopped(void **state)
 {
     UNUSED(state);
     struct story story;
@@ -146,11 +149,31 @@ static void test_later_trials_are_stopped(void **state)
     attempt(&story, 6, 13, END_EXITED);
     restart(&story);
     attempt(&story, 1, 5, END_PREEMPTED);
-    rig_clear(&story.rig);
-    assert_int_equal(train(&story, 6, 13), 9);
-    assert_false(rig_message(&story.rig, TO_AGENT_STOP, 0)->as.stop.discards_files);
-    assert_finished_at(end(&story, END_PRUNED), 8);
-    finish(&story, 2);
+    assert_finished_at(attempt(&story, 6, 30, END_EXITED), 30);
+    finish(&story, 1);
+}
+
+/* Each run ends three steps after its best, and so all are equally long by chance. */
+static void test_early_stopping_is_left_alone(void **state)
+{
+    UNUSED(state);
+    for (int is_first = 0; is_first <= 1; is_first++) {
+        struct story story;
+        begin(&story, LAST);
+        for (int i = 0; i < 3; i++) {
+            bool is_resumed = i == (is_first ? 0 : 2);
+            story.best_step = is_resumed ? 7 : 3;
+            if (is_resumed) {
+                attempt(&story, 1, 4, END_PREEMPTED);
+                assert_finished_at(attempt(&story, 5, 10, END_EXITED), 10);
+            } else {
+                undisturbed(&story, 6);
+            }
+            restart(&story);
+        }
+        assert_int_equal(rig_records(&story.rig, REC_EXCLUDED), 0);
+        finish(&story, 0);
+    }
 }
 
 static void test_short_jobs_do_not_go_on_for_ever(void **state)
@@ -163,7 +186,9 @@ static void test_short_jobs_do_not_go_on_for_ever(void **state)
     for (int64_t from = 1; from < 16; from += 5) {
         attempt(&story, from, from + 4, END_PREEMPTED);
     }
+    rig_clear(&story.rig);
     assert_int_equal(train(&story, 16, 20), 17);
+    assert_false(rig_message(&story.rig, TO_AGENT_STOP, 0)->as.stop.discards_files);
     const struct rec_ended *ended = end(&story, END_PRUNED);
     assert_finished_at(ended, 8);
     assert_true(ended->value == 92);
@@ -275,7 +300,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_value_is_that_of_the_usual_end),
-        TEST(test_later_trials_are_stopped),
+        TEST(test_a_later_trial_is_not_stopped),
+        TEST(test_early_stopping_is_left_alone),
         TEST(test_short_jobs_do_not_go_on_for_ever),
         TEST(test_stated_epochs_need_no_other_trial),
         TEST(test_stated_epochs_may_be_a_parameter),
