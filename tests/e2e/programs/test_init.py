@@ -441,9 +441,9 @@ def epochs_that_are_repeated(lab):
         equal(draft.resuming, f"resume: --resume, epochs: {epochs}", words)
         assert "trains all its epochs again" in draft.err, draft.err
     for keys in "", ", epochs: 12":
-        lab.write("s.yaml", "sweep: 1\ncommand: python3 train.py --lr {lr}\nspace: {lr: [1]}\n"
+        lab.write("s.yaml", "sweep: 1\nname: s\ncommand: python3 train.py --lr {lr}\n"
                   f"objective: {{metric: loss}}\nrun: {{checkpoint: auto{keys}}}\n"
-                  "budget: {trials: 1}\n")
+                  "space: {lr: [1]}\nbudget: {trials: 1}\n")
         equal("set run.epochs" in lab.winnow("plan", "s.yaml").err, not keys)
     script(lab, options(LR, "'--epochs', type=int, default=12") + "start = load('a.pt')\n" + loop)
     assert "epochs: 12" not in Draft(lab).text
