@@ -55,6 +55,7 @@ void history_fini(struct history *history)
     mem_free(history->state);
     mem_free(history->loss);
     mem_free(history->step);
+    mem_free(history->seconds);
     mem_free(history->next);
     mem_free(history->newest);
     mem_free(history->waiting);
@@ -72,6 +73,7 @@ static void grow(struct history *h)
     h->state = mem_realloc_array(h->state, h->cap, sizeof *h->state);
     h->loss = mem_realloc_array(h->loss, h->cap, sizeof *h->loss);
     h->step = mem_realloc_array(h->step, h->cap, sizeof *h->step);
+    h->seconds = mem_realloc_array(h->seconds, h->cap, sizeof *h->seconds);
     h->next = mem_realloc_array(h->next, h->cap, sizeof *h->next);
     for (size_t i = 0; i < h->width; i++) {
         h->x[i] = mem_realloc_array(h->x[i], h->cap, sizeof *h->x[i]);
@@ -105,6 +107,7 @@ static void append(struct history *h, struct history_row row, const double *x)
     h->state[h->len] = (uint8_t)row.state;
     h->loss[h->len] = row.loss;
     h->step[h->len] = row.step;
+    h->seconds[h->len] = row.seconds;
     for (size_t i = 0; i < h->width; i++) {
         h->x[i][h->len] = x[i];
     }
@@ -165,7 +168,8 @@ history_row_at(const struct history *history, size_t i, double *x_out)
     return (struct history_row){ .trial = h->trial[i],
                                  .state = (enum trial_state)h->state[i],
                                  .loss = h->loss[i],
-                                 .step = h->step[i] };
+                                 .step = h->step[i],
+                                 .seconds = h->seconds[i] };
 }
 
 size_t history_total(const struct history *history)

@@ -40,9 +40,10 @@ struct history_row {
     uint32_t trial;         /* number, or HISTORY_PRIOR */
     enum trial_state state; /* final, or TRIAL_QUEUED: it is open again. Failed ones
                                failed by themselves; others count as cancelled */
-    double loss;  /* the objective, negated when it is maximised: less is better; NaN
-                     when there is none, else any double, also infinite */
-    int64_t step; /* of the objective's value; 0 when there is none */
+    double loss;    /* the objective, negated when it is maximised: less is better; NaN
+                       when there is none, else any double, also infinite */
+    int64_t step;   /* of the objective's value; 0 when there is none */
+    double seconds; /* that it ran; 0: not known */
 };
 
 /* What is known of a trial's result besides `loss`. */
@@ -63,6 +64,7 @@ struct history {
     uint8_t *state;
     double *loss;
     int64_t *step;
+    double *seconds;
     uint32_t *next; /* the trial's next row; UINT32_MAX: none yet */
     double **x;     /* width columns of len values: internal ones of the point (NaN:
                        inactive or unknown), then `more` */

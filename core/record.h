@@ -27,6 +27,7 @@
 #include "core/curves.h"
 #include "core/ids.h"
 #include "core/keep_plan.h"
+#include "core/progress.h"
 #include "core/repeat.h"
 #include "core/states.h"
 #include "core/value.h"
@@ -134,7 +135,8 @@ struct rec_note {
  *  11  trials with any `run.checkpoint` run in copies, unless the file passes them
  *      {checkpoint_dir}; files may have `run.checkpoint.keep` and `run.epochs`; a
  *      resumed trial ends where undisturbed ones do; a final value without a step
- *      gets its curve's last one; `auto` and `gp` learn scales and divergence
+ *      gets its curve's last one; `auto` and `gp` learn scales and divergence,
+ *      and weigh durations against `budget.time`; a parameter may be a fidelity
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 11u
@@ -228,10 +230,11 @@ struct rec_trial_created {
     size_t x_len;
     uint64_t cursor;  /* sampler's cursor after this point */
     uint64_t history; /* rows of the sweep's history that the sampler knew of */
-    bool enqueued;    /* came from the file's or user's list, not the sampler */
-    bool by_user;     /* enqueued, and not by the file's list */
-    bool guess;       /* enqueued: it is the guess of the file */
-    bool related;     /* enqueued: a good point of the task that record.cause names */
+    struct budget_progress progress; /* that the sampler was given */
+    bool enqueued; /* came from the file's or user's list, not the sampler */
+    bool by_user;  /* enqueued, and not by the file's list */
+    bool guess;    /* enqueued: it is the guess of the file */
+    bool related;  /* enqueued: a good point of the task that record.cause names */
     struct run_id run_id;
     const struct rec_param *params; /* the active parameters as people see them */
     size_t params_len;

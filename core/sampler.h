@@ -16,7 +16,9 @@
 #include "core/duplicates.h"
 #include "core/history.h"
 #include "core/option.h"
+#include "core/progress.h"
 
+struct duration_model;
 struct space;
 struct strbuf;
 
@@ -37,7 +39,13 @@ struct suggest_request {
                                   none */
     bool failures_teach; /* points of failed trials tell where others would fail; false:
                             they tell nothing, as in sweeps of the first editions */
-    bool has_diverged;   /* set by a sampler: failed rows stand for very poor results */
+    uint32_t budget_trials;          /* 0: not bounded */
+    int64_t budget_ms;               /* likewise */
+    struct budget_progress progress; /* noted only if ops->uses_budget */
+    /* What a sampler passes on to its own parts: */
+    bool has_diverged; /* failed rows stand for very poor results */
+    const struct duration_model *durations; /* NULL: they do not matter */
+    double fidelity; /* that the point must have; 0: the space has none */
 };
 
 /* True when the point x must not be suggested because it was before. */
@@ -55,6 +63,11 @@ struct sampler_ops {
 
     /* Cheap enough to run on the engine's own thread (microseconds). */
     bool immediate;
+
+    /* With `budget.time`, the suggestion depends on the request's `progress`. */
+    bool uses_budget;
+    /* It follows the schedule of a fidelity, for which it gets `progress` too. */
+    bool sets_fidelity;
 
     /* Keys that may stand beside `sampler` in the file. */
     const struct option_def *options;

@@ -13,6 +13,7 @@
 #include "core/pareto.h"
 #include "core/sampler.h"
 #include "core/spec/expr.h"
+#include "core/spec/fidelity.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_space.h"
@@ -72,6 +73,10 @@ read_sections(struct spec_item root, enum study_goal goal, struct sweep_spec *sp
     if (spec->space != NULL && spec->space->open) {
         spec_fail(space,
                   "the library does not support open spaces; list the parameters");
+    }
+    if (spec->space != NULL && fidelity_find(spec->space) >= 0) {
+        spec_fail(space,
+                  "the library has no budget, and so no schedule for a fidelity");
     }
     spec_read_search(spec_key(&map, "search"), &sampler_registry_all, spec);
     spec_read_enqueue(spec_key(&map, "enqueue"), spec);

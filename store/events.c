@@ -43,7 +43,8 @@ enum event_flags {
     EVENT_GPU_WAS_BUSY = 1u << 19,
     EVENT_OTHER_GPUS = 1u << 27,
     EVENT_SUBMITTED = 1u << 30,
-    EVENT_HAS_STEPS = EVENT_SUBMITTED, /* no kind of record has both */
+    EVENT_HAS_STEPS = EVENT_SUBMITTED, /* no kind of record has two of these */
+    EVENT_HAS_PROGRESS = EVENT_SUBMITTED,
 };
 
 struct codec {
@@ -230,6 +231,22 @@ static void agent(struct codec *c, struct rec_agent *r)
     }
 }
 
+static void progress(struct codec *c, struct budget_progress *r)
+{
+    size_t len = PROGRESS_RUNNING_MAX;
+    while (len > 0 && r->running_ms[len - 1] == 0) {
+        len--;
+    }
+    U64(r->slots);
+    U64(r->begun);
+    I64(r->clock_ms);
+    U64(len);
+    require(c, r->slots > 0 && len <= PROGRESS_RUNNING_MAX);
+    for (size_t i = 0; i < len && !c->in.bad; i++) {
+        U64(r->running_ms[i]);
+    }
+}
+
 static void trial_created(struct codec *c, struct rec_trial_created *r)
 {
     FLAG(ENQUEUED, r->enqueued);
@@ -238,6 +255,11 @@ static void trial_created(struct codec *c, struct rec_trial_created *r)
     FLAG(RELATED, r->related);
     COLUMN(NUMBER, r->cursor);
     COLUMN(NUMBER2, r->history);
+    bool has_progress = r->progress.slots != 0;
+    FLAG(HAS_PROGRESS, has_progress);
+    if (has_progress) {
+        progress(c, &r->progress);
+    }
     point(c, 0, &r->x, &r->x_len);
 }
 

@@ -26,7 +26,7 @@ enum side {
 const char *side_name(enum side side);
 
 /* Whether the parameter is a number or an ordered list with at least three values, and
- * not a seed or a fold, whose order means nothing. */
+ * not a fidelity, nor a seed or a fold, whose order means nothing. */
 bool limits_apply(const struct space *space, size_t param);
 
 /* An internal value as the number that the program gets. */

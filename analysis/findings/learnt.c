@@ -39,7 +39,8 @@ static void find_scales(const struct space *space,
     scales_find(space, history, history->len, scales);
     for (size_t p = 0; p < space->len; p++) {
         int side = scales[p].warp > 0 ? 1 : -1;
-        if (fabs(scales[p].warp) >= WARP_MIN && scales[p].evidence >= EVIDENCE_MIN
+        if (!space->params[p].is_fidelity && fabs(scales[p].warp) >= WARP_MIN
+            && scales[p].evidence >= EVIDENCE_MIN
             && scales_natural_warp(space, p, side) >= SPAN_MIN) {
             learnt->space.params[p].warp = scales[p].warp;
         }

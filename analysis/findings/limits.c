@@ -59,7 +59,7 @@ bool limits_apply(const struct space *space, size_t param)
     const struct param *p = &space->params[param];
     uint64_t values = space_cardinality(space, param);
     return (p->kind != PARAM_CHOICE || p->ordered) && (values == 0 || values >= 3)
-           && p->low < p->high
+           && p->low < p->high && !p->is_fidelity
            && !has_word(p->name, label_words, ARRAY_LEN(label_words));
 }
 

@@ -156,6 +156,7 @@ struct change change_find(const struct space *space,
         .on_bound = { is_on_bound(evidence->findings, p->name, SIDE_LOWER),
                       is_on_bound(evidence->findings, p->name, SIDE_UPPER) },
     };
+    change.guess = p->is_fidelity ? (double)NAN : change.guess;
     change.fixed = json_flag(range, "flat") && !isnan(change.guess)
                    && !change.on_bound[SIDE_LOWER] && !change.on_bound[SIDE_UPPER]
                    && space_cardinality(space, param) != 1 && !is_named(space, param)
@@ -282,6 +283,7 @@ static void print_range(const struct param *param,
     if (param->grid > 0) {
         strbuf_addf(out, ", grid: %u", param->grid);
     }
+    strbuf_adds(out, param->is_fidelity ? ", fidelity: true" : "");
 }
 
 void change_print(const struct space *space,

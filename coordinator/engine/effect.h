@@ -84,6 +84,7 @@ struct fx_suggest {
     double *open;       /* owned: points of the open trials, with room for `count` more;
                            NULL when the sampler does not learn */
     size_t open_len;
+    struct budget_progress progress; /* for the first trial */
 };
 
 struct fx_reply {

@@ -377,6 +377,9 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
     case EV_CLAIM:
         engine_on_claim(engine, event, effects);
         return;
+    case EV_CLOCK:
+        engine_on_clock(engine, event, effects);
+        return;
     case EV_WANT:
         engine_on_want(engine, event, effects);
         return;

@@ -94,9 +94,10 @@ struct attempt {
     struct reducer *more; /* … and of what else the sweep gathers; owned */
     struct list_node agent_node;
     /* not recorded: */
-    uint64_t limits_sent; /* digest of the limits pushed last */
-    struct mono since;    /* it was given out then; 0: before the coordinator began */
-    bool steps_counted;   /* from its last report, while that is evaluated */
+    uint64_t limits_sent;  /* digest of the limits pushed last */
+    struct mono since;     /* it was given out then; 0: before the coordinator began */
+    int64_t told_clock_ms; /* of its sweep, then */
+    bool steps_counted;    /* from its last report, while that is evaluated */
     int64_t last_step; /* likewise: later points do not count (overrun.h); 0: all do */
     uint32_t size;     /* slots that it blocks, at least 1 */
 };
@@ -275,6 +276,7 @@ struct trial {
     uint8_t move_waits; /* not recorded: its failures that wait for a move */
     bool told;          /* not recorded: its joining the Pareto front was announced */
     uint64_t run_key;
+    int64_t ran_ms;      /* its attempts together, since it last started over */
     int64_t assigned_ms; /* wall clock, of its newest attempt */
     uint64_t cursor;     /* its sampler's, after it; 0: it was enqueued */
     bool has_forecast;   /* its newest attempt was stopped because of … */
@@ -424,7 +426,8 @@ struct sweep {
                                    engine_remove.c */
     VEC(struct trial *) trials; /* index = number */
     uint32_t counts[TRIAL_STATE_NR];
-    struct list queue;                  /* queued trials in order of assignment */
+    uint32_t cheap_done; /* finished and pruned trials below the full fidelity */
+    struct list queue;   /* queued trials in order of assignment */
     struct list_node *last_asked;       /* last of the user-requested trials at the head
                                            of the queue; NULL: not known */
     struct list held;                   /* queued trials whose back-off is not over */
@@ -471,6 +474,8 @@ struct sweep {
     bool has_moved_seeds;    /* see run_seed_has_moved */
     bool has_failed_repeats; /* see engine_conclude_trials */
     enum pause_state pause;  /* see engine_check_failures */
+    bool has_told_clock;     /* a client of ask-tell keeps the time … */
+    int64_t told_clock_ms;   /* … and has used this much */
     bool registering;        /* FX_REGISTER is out */
     struct knowledge *lent;  /* what FX_SUGGEST reads since `known` was rebuilt */
     bool suggesting;         /* FX_SUGGEST is out, the history is frozen */

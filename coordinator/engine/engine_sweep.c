@@ -126,7 +126,9 @@ static bool time_used_up(const struct engine *engine,
                          const struct sweep *sweep,
                          const struct budget *budget)
 {
-    return budget->time_ms > 0 && sweep_elapsed_ms(engine, sweep) >= budget->time_ms;
+    return budget->time_ms > 0
+           && max_i64(sweep_elapsed_ms(engine, sweep), sweep->told_clock_ms)
+                  >= budget->time_ms;
 }
 
 bool sweep_has_used_up(const struct engine *engine,
@@ -134,7 +136,7 @@ bool sweep_has_used_up(const struct engine *engine,
                        const struct budget *budget,
                        enum sweep_end *end_out)
 {
-    uint32_t done = sweep_done(sweep);
+    uint32_t done = sweep_compared(sweep);
     *end_out = SWEEP_END_NONE;
     if (target_reached(sweep, budget)) {
         *end_out = SWEEP_END_TARGET;

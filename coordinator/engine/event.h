@@ -33,6 +33,7 @@ enum event_kind {
     EV_KEPT,      /* checkpoints that an agent has on its disk */
     EV_WANT,      /* an agent that works on demand wants more attempts */
     EV_CLAIM,     /* it wants one interrupted trial */
+    EV_CLOCK,     /* its client says how much of `budget.time` is used */
     EV_SUGGESTED, /* a sampler's answer to FX_SUGGEST */
     EV_SUBMIT,
     EV_STEER,
@@ -59,13 +60,14 @@ struct ev_posted {
 
 struct ev_suggested {
     uint32_t sweep;
-    uint32_t first;         /* number of the first suggested trial */
-    uint64_t history;       /* rows the sampler knew of: fx_suggest.history_len */
-    size_t len;             /* points given; may be fewer than asked */
-    const double *x;        /* len rows of the space's length */
-    const uint64_t *cursor; /* sampler's cursor after each point */
-    bool exhausted;         /* there are no more points than these */
-    const char *error;      /* NULL, or why no point could be found */
+    uint32_t first;   /* number of the first suggested trial */
+    uint64_t history; /* rows the sampler knew of: fx_suggest.history_len */
+    struct budget_progress progress; /* likewise */
+    size_t len;                      /* points given; may be fewer than asked */
+    const double *x;                 /* len rows of the space's length */
+    const uint64_t *cursor;          /* sampler's cursor after each point */
+    bool exhausted;                  /* there are no more points than these */
+    const char *error;               /* NULL, or why no point could be found */
 };
 
 struct ev_files {
@@ -270,7 +272,8 @@ struct event {
         bool disk_full;
         bool collecting;
         struct msg_heartbeat heartbeat;
-        uint32_t want;  /* EV_WANT: attempts it takes now, in place of what it wanted */
+        uint32_t want; /* EV_WANT: attempts it takes now, in place of what it wanted */
+        int64_t clock_ms;
         uint32_t claim; /* the number of the trial */
         const char *bye_cause;
     } as;

@@ -21,6 +21,7 @@ struct open_trial {
     double *x;                     /* its assigned point; owned */
     struct taken_params taken;
     int64_t start_ms;
+    int64_t told_ms;            /* that it ran, by its client; 0: as measured */
     uint64_t seq;               /* last entry reported */
     struct metric_names *names; /* of its metrics, with their numbers of points */
     bool reported;              /* the objective, at least once */
@@ -57,6 +58,13 @@ struct open_trial *open_trial_add(struct study_session *study,
 void open_trial_destroy(struct open_trial *trial);
 
 /* ---- request_parse.c ---- */
+
+/* A number of seconds; *ms_out is -1 if the request lacks the key. */
+MUST_USE
+enum err_code study_read_seconds(const json_t *request,
+                                 const char *key,
+                                 int64_t *ms_out,
+                                 struct err *err);
 
 /* Parses JSON, and also accepts bare NaN and Infinity. */
 enum err_code

@@ -54,3 +54,17 @@ enum err_code study_parse(const char *line, size_t len, json_t **out, struct err
     }
     return code;
 }
+
+enum err_code study_read_seconds(const json_t *request,
+                                 const char *key,
+                                 int64_t *ms_out,
+                                 struct err *err)
+{
+    const json_t *given = json_object_get(request, key);
+    double seconds = json_number_value(given);
+    if (given != NULL && !(json_is_number(given) && seconds >= 0 && seconds <= 1e9)) {
+        return err_set(err, ERR_INVALID, "%s: expected seconds from 0 to 1e9", key);
+    }
+    *ms_out = given != NULL ? (int64_t)ceil(seconds * 1000) : -1;
+    return ERR_OK;
+}

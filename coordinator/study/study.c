@@ -189,8 +189,12 @@ static void resume_if_broken(struct study_session *study)
     }
 }
 
-static void on_ask(struct study_session *study, struct strbuf *answers)
+static void
+on_ask(struct study_session *study, int64_t clock_ms, struct strbuf *answers)
 {
+    if (clock_ms >= 0) {
+        study_drive(study, (struct event){ .kind = EV_CLOCK, .as.clock_ms = clock_ms });
+    }
     resume_if_broken(study);
     study->assigned = NULL;
     study_drive(study, (struct event){ .kind = EV_WANT, .as.want = 1 });
@@ -303,8 +307,10 @@ on_best(const struct study_session *study, struct strbuf *answers, struct err *e
     engine_summary(study->host.engine, study->sweep, &summary);
     if (!summary.has_best) {
         return err_set(err, ERR_STATE, "%s",
-                       summary.infeasible ? "no trial meets the constraints"
-                                          : "no trial has a value yet");
+                       !summary.infeasible ? "no trial has a value yet"
+                       : study->spec->fidelity.name != NULL
+                           ? "no trial has ended at the full fidelity"
+                           : "no trial meets the constraints");
     }
     num_format_f64(summary.best_value, value);
     const char *quote = isfinite(summary.best_value) ? "" : "\"";
@@ -384,15 +390,22 @@ static enum err_code on_enqueue(struct study_session *study,
     return ERR_OK;
 }
 
+struct request_kind {
+    const char *keys[8];        /* the first names the request; ended by NULL */
+    trial_request_fn *on_trial; /* NULL: it is not about one trial */
+};
+
 /* Requests that are no trial's: ask, best, info and enqueue. */
 static enum err_code handle_plain(struct study_session *study,
                                   const json_t *request,
-                                  const char *verb,
+                                  const struct request_kind *kind,
                                   struct strbuf *answers,
                                   struct err *err)
 {
-    const char *const keys[] = { verb, NULL };
-    if (check_members(request, keys, err) != ERR_OK) {
+    const char *verb = kind->keys[0];
+    int64_t clock_ms = -1;
+    if (check_members(request, kind->keys, err) != ERR_OK
+        || study_read_seconds(request, "clock", &clock_ms, err) != ERR_OK) {
         return err->code;
     }
     if (strcmp(verb, "enqueue") == 0) {
@@ -407,23 +420,19 @@ static enum err_code handle_plain(struct study_session *study,
     if (strcmp(verb, "info") == 0) {
         on_info(study, answers);
     } else {
-        on_ask(study, answers);
+        on_ask(study, clock_ms, answers);
     }
     return ERR_OK;
 }
 
-struct request_kind {
-    const char *keys[8];        /* the first names the request; ended by NULL */
-    trial_request_fn *on_trial; /* NULL: it is not about one trial */
-};
-
 static const struct request_kind request_kinds[] = {
-    { { "ask" }, NULL },
+    { { "ask", "clock" }, NULL },
     { { "best" }, NULL },
     { { "info" }, NULL },
     { { "enqueue" }, NULL },
     { { "report", "value", "values", "step", "metric" }, study_on_report },
-    { { "tell", "value", "values", "state", "tags", "cause" }, study_on_tell },
+    { { "tell", "value", "values", "state", "tags", "cause", "seconds" },
+      study_on_tell },
     { { "suggest", "name", "spec", "value" }, study_on_suggest },
     { { "release" }, study_on_release },
     { { "claim" }, on_claim },
@@ -458,7 +467,7 @@ static enum err_code handle(struct study_session *study,
             "\"best\", \"suggest\", \"release\", \"info\", \"enqueue\", \"claim\"");
     }
     if (kind->on_trial == NULL) {
-        return handle_plain(study, request, kind->keys[0], answers, err);
+        return handle_plain(study, request, kind, answers, err);
     }
     struct open_trial *trial = NULL;
     enum err_code code = check_members(request, kind->keys, err);

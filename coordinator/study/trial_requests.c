@@ -24,8 +24,9 @@ send_report(struct study_session *study, struct open_trial *trial, struct report
     report.has_started = trial->seq == 0;
     report.started.time_ms = trial->start_ms;
     report.has_ended = report.ended.end != END_NONE;
-    report.ended.start_ms = trial->start_ms;
     report.ended.end_ms = clock_wall().ms;
+    report.ended.start_ms =
+        trial->told_ms > 0 ? report.ended.end_ms - trial->told_ms : trial->start_ms;
     trial->seq += report_entries(&report);
     study_drive(study, (struct event){ .kind = EV_REPORT, .as.report = report });
 }
@@ -249,7 +250,8 @@ enum err_code study_on_tell(struct study_session *study,
         return err->code;
     }
     CLEANUP(tell_details_fini) struct tell_details details = { .cause = NULL };
-    if (read_details(request, &details, err) != ERR_OK) {
+    if (read_details(request, &details, err) != ERR_OK
+        || study_read_seconds(request, "seconds", &trial->told_ms, err) != ERR_OK) {
         return err->code;
     }
     for (size_t i = 0; i < more.len; i++) {

@@ -31,7 +31,8 @@ bool guess_matches(const struct space *space, const double *x)
 bool guess_is_complete(const struct space *space, const double *x)
 {
     for (size_t i = 0; i < space->len; i++) {
-        if (!space->params[i].has_guess && !isnan(x[i])) {
+        if (!space->params[i].has_guess && !space->params[i].is_fidelity
+            && !isnan(x[i])) {
             return false;
         }
     }

@@ -68,8 +68,8 @@ void results_from_record(const struct sweep_spec *spec,
                          size_t len,
                          double *out);
 
-/* Of a sweep file that was taken before: a spec with nothing but its objectives and
- * constraints. NULL: it has one objective and no constraint. */
+/* Of a sweep file that was taken before: a spec with nothing but its objectives,
+ * constraints and fidelity. NULL: it has one objective and nothing else. */
 struct sweep_spec *sweep_spec_results(const char *text);
 /* "size < 20e3, acc > 0.9", also with `and`, as the constraints of such a spec; NULL
  * with the error set. */

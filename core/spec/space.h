@@ -41,6 +41,7 @@ struct param {
     double step;                      /* 0: continuous (float) or 1 (int) */
     int step_decimals; /* decimals that stepped values are rounded to, see space_snap */
     bool log;          /* searched on a logarithmic scale */
+    bool is_fidelity;  /* see core/spec/fidelity.h */
     double warp;       /* only in a sampler's own copy: see logscale_warp; 0: none */
     bool ordered;      /* a choice whose items are numbers, searched by their order */
     uint32_t grid; /* grid: N points of a float for the grid sampler; 0: not given */

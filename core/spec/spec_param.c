@@ -16,14 +16,15 @@ enum {
 };
 
 static const char *const kinds[] = { "float", "int", "choice" };
-static const char *const param_keys[] = { "float", "int",     "choice", "scale", "step",
-                                          "grid",  "ordered", "when",   "guess" };
+static const char *const param_keys[] = { "float", "int",     "choice",  "scale",
+                                          "step",  "grid",    "ordered", "when",
+                                          "guess", "fidelity" };
 
 /* Which keys go with which kind, in the order of enum param_kind. */
-static const char *const kind_keys[PARAM_KIND_NR][6] = {
-    [PARAM_FLOAT] = { "float", "scale", "step", "grid", "when", "guess" },
-    [PARAM_INT] = { "int", "scale", "step", "when", "guess", NULL },
-    [PARAM_CHOICE] = { "choice", "ordered", "when", "guess", NULL, NULL },
+static const char *const kind_keys[PARAM_KIND_NR][7] = {
+    [PARAM_FLOAT] = { "float", "scale", "step", "grid", "when", "guess", "fidelity" },
+    [PARAM_INT] = { "int", "scale", "step", "when", "guess", "fidelity", NULL },
+    [PARAM_CHOICE] = { "choice", "ordered", "when", "guess", NULL, NULL, NULL },
 };
 
 /* ---- choices ---- */
@@ -224,6 +225,7 @@ read_range(struct spec_item item, const struct space *space, struct param *param
         spec_fail(grid, "'%s' has both 'step' and 'grid'; remove one", item.name);
     }
     spec_u32(grid, 2, GRID_CELLS_MAX, &param->grid);
+    (void)spec_bool(spec_get(item, "fidelity"), &param->is_fidelity);
 }
 
 /* ---- the whole ---- */

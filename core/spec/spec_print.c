@@ -122,6 +122,7 @@ static void put_range(const struct space *space, size_t i, struct strbuf *out)
     if (param->grid != 0) {
         strbuf_addf(out, ", grid: %" PRIu32, param->grid);
     }
+    strbuf_adds(out, param->is_fidelity ? ", fidelity: true" : "");
 }
 
 static void put_choice(const struct param *param, struct strbuf *out)

@@ -310,7 +310,7 @@ static bool may_have_limit(const char *text)
 static bool may_have_more(const char *text)
 {
     return strstr(text, "objectives") != NULL || strstr(text, "constraints") != NULL
-           || may_have_limit(text);
+           || strstr(text, "fidelity") != NULL || may_have_limit(text);
 }
 
 struct sweep_spec *sweep_spec_results(const char *text)
@@ -329,7 +329,8 @@ struct sweep_spec *sweep_spec_results(const char *text)
     struct sweep_spec *spec = mem_alloc(sizeof *spec);
     spec_read_objectives(&file, spec);
     spec_read_constraints(spec_key(&file, "constraints"), spec);
-    if (faults.len > 0 || results_len(spec) == 1) {
+    spec_read_fidelity_alone(spec_get(file.item, "space"), spec);
+    if (faults.len > 0 || (results_len(spec) == 1 && spec->fidelity.name == NULL)) {
         sweep_spec_destroy(spec);
         return NULL;
     }

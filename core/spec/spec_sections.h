@@ -163,4 +163,14 @@ void spec_read_tags(struct spec_item item, struct sweep_spec *spec);
 /* The entry point when `project.entry` is not given. */
 #define SPEC_ENTRY_DEFAULT "main"
 
+/* Whether the file is that of `winnow reproduce`. */
+bool spec_reproduces_trial(const struct sweep_spec *spec);
+
+/* ---- spec_fidelity.c; the item is `space` */
+
+/* After all other keys. */
+void spec_read_fidelity(struct spec_item item, struct sweep_spec *spec);
+/* Of a file that was taken before, without the rest of its space. */
+void spec_read_fidelity_alone(struct spec_item item, struct sweep_spec *spec);
+
 #endif

@@ -13,7 +13,7 @@
 /* ---- the guess ---- */
 
 /* A sweep that reproduces a trial has the file of the original, and one trial. */
-static bool reproduces_trial(const struct sweep_spec *spec)
+bool spec_reproduces_trial(const struct sweep_spec *spec)
 {
     for (size_t i = 0; i < spec->tags_len; i++) {
         const char *key = spec->tags[i].key;
@@ -45,7 +45,7 @@ void spec_read_guess(struct spec_item item, struct sweep_spec *spec)
 {
     const struct space *space = spec->space;
     if (space == NULL || spec->sampler == NULL || item.r->faults->len > 0
-        || reproduces_trial(spec)) {
+        || spec_reproduces_trial(spec)) {
         return;
     }
     AUTO_FREE double *given = mem_alloc_array(space->len, sizeof *given);
@@ -53,7 +53,9 @@ void spec_read_guess(struct spec_item item, struct sweep_spec *spec)
     struct spec_item first = spec_at(item, NULL);
     for (size_t i = 0; i < space->len; i++) {
         const struct param *param = &space->params[i];
-        given[i] = param->has_guess ? param->guess : (double)NAN;
+        given[i] = param->has_guess     ? param->guess
+                   : param->is_fidelity ? space_snap(space, i, param->high)
+                                        : (double)NAN;
         if (param->has_guess && first.node == NULL) {
             first = spec_get(spec_at(item, item.node->items[i]), "guess");
         }

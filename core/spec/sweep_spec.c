@@ -260,6 +260,7 @@ static void read_all(struct spec_item root,
     spec->no_objective = spec_lacks_objective(root);
     spec_read_keys(&file, "", input, spec);
     spec_read_guess(spec_get(root, "space"), spec);
+    spec_read_fidelity(spec_get(root, "space"), spec);
     note_agent_needs(spec);
     spec->project.keeps_files |=
         saves_in_project(spec); /* older agents may still run */
@@ -373,6 +374,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     if (spec == NULL) {
         return;
     }
+    mem_free(spec->fidelity.name);
     for (size_t i = 0; i < spec->metrics_len; i++) {
         mem_free(spec->metrics[i].text);
     }

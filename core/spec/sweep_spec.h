@@ -76,6 +76,12 @@ struct budget {
                                 off */
 };
 
+/* See core/spec/fidelity.h. */
+struct fidelity {
+    char *name; /* of the parameter; NULL: there is none */
+    double full;
+};
+
 struct resources {
     uint32_t cpus;
     bool cpus_share; /* `share`: cpus is 1, and it gets an even share of its agent's */
@@ -296,6 +302,7 @@ struct sweep_spec {
     bool stop_advisory;      /* a decision to prune sends no signal */
     uint64_t seed;           /* drawn from the name's hash when not given */
     struct budget budget;
+    struct fidelity fidelity;
     struct repeat_rules repeats; /* how often each point runs */
     uint32_t seeds[RUNS_MAX];    /* `repeats.seeds`: of the first runs of every point */
     uint32_t seeds_len;

@@ -6,6 +6,8 @@
 
 #include <math.h>
 
+#include "samplers/cost/cost.h"
+
 enum {
     REFIT_SHARE = 6, /* as in gp/fit_cache.c, so that both mostly fit anew together */
     ROWS_MAX = 2000  /* among which results are sought */
@@ -107,5 +109,10 @@ enum err_code adapted_suggest(suggest_fn suggest,
         changed.space = &adapted->space;
         changed.history = &adapted->history;
     }
-    return suggest(&changed, x_out, cursor_out, err);
+    /* Those of the real history: a trial that diverged has still run to its end. */
+    struct duration_model *durations = duration_model_create(request);
+    changed.durations = durations;
+    enum err_code code = suggest(&changed, x_out, cursor_out, err);
+    duration_model_destroy(durations);
+    return code;
 }

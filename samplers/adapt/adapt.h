@@ -17,7 +17,8 @@
 
 /* ---- adapt.c */
 
-/* Calls `suggest` with the learnt scales, and with diverged trials as failed ones. */
+/* Calls `suggest` with the learnt scales and durations, and with diverged trials as
+ * failed ones. */
 MUST_USE
 enum err_code adapted_suggest(suggest_fn suggest,
                               const struct suggest_request *request,

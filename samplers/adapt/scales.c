@@ -41,7 +41,8 @@ static bool may_warp(const struct space *space, size_t i)
     const struct param *param = &space->params[i];
     uint64_t levels = space_cardinality(space, i);
     /* A log scale over less than a doubling is nearly linear. */
-    return param->kind != PARAM_CHOICE && (levels == 0 || levels >= LEVELS_MIN)
+    return param->kind != PARAM_CHOICE && !param->is_fidelity
+           && (levels == 0 || levels >= LEVELS_MIN)
            && (!param->log || param->high < 2 * param->low);
 }
 
@@ -96,6 +97,9 @@ static double greatest_warp(const struct space *space, size_t param, int side)
 static double first_warp(const struct space *space, size_t param)
 {
     const struct param *p = &space->params[param];
+    if (p->is_fidelity && !p->log) {
+        return scales_natural_warp(space, param, 1);
+    }
     bool is_small = may_warp(space, param) && p->high - p->low <= SMALL_RANGE;
     for (int side = 1; side >= -1 && is_small; side -= 2) {
         if (spans_decades(scales_natural_warp(space, param, side))) {

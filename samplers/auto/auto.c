@@ -11,11 +11,13 @@
  * bench/tuning/README.md for measurements. */
 #include "samplers/adapt/adapt.h"
 #include "samplers/auto/internal.h"
+#include "samplers/cost/cost.h"
 #include "samplers/ensemble/ensemble.h"
+#include "samplers/fresh.h"
 #include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 
-#include "core/spec/space.h"
+#include "core/spec/fidelity.h"
 
 enum {
     START = 8,           /* trials that cover the space before any model is asked */
@@ -25,11 +27,13 @@ enum {
     LONG = 48,       /* from this trial on a second opinion pays in any case */
     SHORT_SHARE = 10,  /* one trial in so many may lack a result */
     DIVERGED_EACH = 3, /* with more for each result, the ensemble gives way to TPE */
+    CHEAPER_DRAWS = 7,
     TURN = 8,          /* trials that are shared out at a time */
     SHARE_MAX = 6,     /* of TPE in them */
     ROUND_TPE = 6,     /* latest trials that are compared … */
     ROUND_GP = 12,     /* … with so many of the process */
     ROUND_LEAST = 3,   /* … or fewer of each, but not below that */
+    MANY_CHEAP = 1024, /* as MANY and LONG, while costs matter */
     MANY = 256,        /* from this trial on the process makes few … */
     LAG = 4            /* … and so many later for each open one */
 };
@@ -149,14 +153,18 @@ choose(const struct suggest_request *request, struct trial_counts known, size_t 
     size_t begun = known.ended + known.failed + request->open_len;
     bool starting = known.ended < MODEL_LEAST || begun < start;
     bool only_failed = known.ended == 0 && known.failed > 0;
-    bool alone = is_for_tpe(known)
-                 || is_past_gp(request->trial, known.stopped, request->open_len);
+    /* Only the models weigh durations and levels, and cheap trials are many. */
+    bool is_cheap = (request->durations != NULL || request->fidelity > 0)
+                    && request->trial < MANY_CHEAP;
+    bool alone =
+        is_for_tpe(known)
+        || (!is_cheap && is_past_gp(request->trial, known.stopped, request->open_len));
     if (only_failed || (!starting && alone)) {
         origin.maker = AUTO_TPE;
     } else if (starting) {
         origin.maker = AUTO_START;
     } else {
-        origin.share = share_of_tpe(request);
+        origin.share = is_cheap ? 0 : share_of_tpe(request);
         origin.maker = is_of_tpe(request->trial, origin.share) ? AUTO_TPE : AUTO_GP;
     }
     return origin;
@@ -226,7 +234,11 @@ static struct auto_origin choose_newest(const struct suggest_request *request)
     }
     bool one_result = request->history->width == request->history->dims;
     bool failing = failed * SHORT_SHARE > known.ended;
-    if (one_result && request->trial % 2 == 0 && explore_has_converged(request)) {
+    if (request->fidelity > 0) { /* the other model does not know levels */
+        origin.maker =
+            request->space->len <= ENSEMBLE_PARAMS_MAX ? AUTO_ENSEMBLE : AUTO_TPE;
+    } else if (one_result && request->trial % 2 == 0
+               && explore_has_converged(request)) {
         origin.maker = AUTO_EXPLORE;
     } else if (suits && (failing || gp_held_out_error(request) > GP_ERROR_MAX)) {
         origin.maker = AUTO_ENSEMBLE;
@@ -234,14 +246,32 @@ static struct auto_origin choose_newest(const struct suggest_request *request)
     return origin;
 }
 
-static enum err_code closed_suggest(const struct suggest_request *request,
-                                    double *x_out,
-                                    uint64_t *cursor_out,
-                                    struct err *err)
+/* Replaces an initial point by a random one that is likely to take less time. */
+static void cheapen(const struct suggest_request *request, double *x)
 {
-    struct auto_origin origin = choose_newest(request);
+    struct suggest_request other = *request;
+    AUTO_FREE double *drawn = mem_alloc_array(request->space->len, sizeof *drawn);
+    for (size_t i = 0; i < CHEAPER_DRAWS; i++) {
+        other.seed += 0x9e3779b97f4a7c15U;
+        if (fresh_point(&other, RNG_STARTUP, drawn, NULL) == ERR_OK
+            && duration_model_rate(request->durations, drawn)
+                   > duration_model_rate(request->durations, x)) {
+            memcpy(x, drawn, request->space->len * sizeof *x);
+        }
+    }
+}
+
+/* `whole` is for the ensemble. In `request`, a fidelity has only the next trial's
+ * value. */
+static enum err_code level_suggest(const struct suggest_request *whole,
+                                   const struct suggest_request *request,
+                                   double *x_out,
+                                   uint64_t *cursor_out,
+                                   struct err *err)
+{
+    struct auto_origin origin = choose_newest(whole);
     enum err_code code = ERR_OK;
-    if (origin.maker == AUTO_ENSEMBLE && !ensemble_suggest(request, x_out)) {
+    if (origin.maker == AUTO_ENSEMBLE && !ensemble_suggest(whole, x_out)) {
         origin.maker = AUTO_TPE;
     }
     if (origin.maker != AUTO_ENSEMBLE && origin.maker != AUTO_EXPLORE) {
@@ -264,8 +294,37 @@ static enum err_code closed_suggest(const struct suggest_request *request,
         && near_guess(request, x_out)) {
         origin.maker = AUTO_GUESS;
     }
+    if (origin.maker == AUTO_START && request->durations != NULL) {
+        cheapen(request, x_out);
+    }
     *cursor_out = auto_origin_pack(origin);
     return ERR_OK;
+}
+
+/* A level whose points are all tried or forbidden gives way to the next. */
+static enum err_code closed_suggest(const struct suggest_request *request,
+                                    double *x_out,
+                                    uint64_t *cursor_out,
+                                    struct err *err)
+{
+    int32_t i = fidelity_find(request->space);
+    if (i < 0) {
+        return level_suggest(request, request, x_out, cursor_out, err);
+    }
+    for (uint32_t level = level_choose(request, (size_t)i);; level++) {
+        bool is_full = level + 1 == FIDELITY_LEVELS;
+        struct suggest_request whole = *request;
+        whole.fidelity = fidelity_value(request->space, (size_t)i, level);
+        struct space space = level_pin(request->space, (size_t)i, whole.fidelity);
+        struct suggest_request pinned = whole;
+        pinned.space = &space;
+        enum err_code code =
+            level_suggest(&whole, &pinned, x_out, cursor_out, is_full ? err : NULL);
+        mem_free(space.params);
+        if (code == ERR_OK || is_full) {
+            return code;
+        }
+    }
 }
 
 /* Families that do not lead get one trial in three, and later one in two. */
@@ -341,6 +400,8 @@ const struct sampler_ops sampler_auto = {
     .name = "auto",
     .summary = SUMMARY,
     .learns = true,
+    .uses_budget = true,
+    .sets_fidelity = true,
     .suggest = adapted_auto_suggest,
     .explain = auto_explain,
     .since = ADAPT_RULES,

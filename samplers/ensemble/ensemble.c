@@ -8,6 +8,7 @@
 
 #include "base/base.h"
 #include "base/rng.h"
+#include "core/spec/fidelity.h"
 #include "core/spec/logscale.h"
 #include "samplers/ensemble/internal.h"
 #include "samplers/fresh.h"
@@ -116,6 +117,10 @@ static void keep_best(struct proposer *proposer, struct gp_candidates *candidate
     double *AUTO_FREE room =
         mem_alloc_array(layout->dims * candidates->len, sizeof *room);
     struct matrix points = { room, candidates->len };
+    int32_t fidelity = fidelity_find(layout->space);
+    for (size_t i = 0; i < candidates->len && fidelity >= 0; i++) {
+        gp_candidates_raw(candidates, i)[fidelity] = proposer->scorer.request->fidelity;
+    }
     gp_candidates_score(candidates, &proposer->scorer);
     for (size_t i = 0; i < candidates->len; i++) {
         observations_encode(layout, gp_candidates_point(candidates, i), points, i);

@@ -38,6 +38,8 @@ struct observations {
     double *y;       /* mean 0 and variance 1; greater is better */
     double *noise;   /* variance beyond that of a finished trial's result */
     uint32_t *rows;  /* of the history, for those that ended */
+    /* `x` with the fidelity of the next trial; `at` is NULL without one. */
+    struct matrix moved;
 };
 
 /* Takes the best and the latest of the first `rows` rows of the request's history, at

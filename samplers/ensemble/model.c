@@ -4,11 +4,58 @@
 
 #include <math.h>
 
-#include "base/mem.h"
+#include "base/base.h"
 #include "core/spec/logscale.h"
 
 /* Deviations are taken to be this much wider than the model says. */
 #define EXPLORATION 1.4
+
+struct tile_prediction {
+    double means[DENSE_TILE], variances[DENSE_TILE];
+};
+
+/* For DENSE_TILE points, given their correlations with the observations. */
+static struct tile_prediction predict(const struct member *member,
+                                      struct matrix correlations)
+{
+    const struct dense_ops *ops = dense_best();
+    double size = logscale_exp(member->kernel->variance);
+    double means[DENSE_TILE] = { 0 };
+    double explained[DENSE_TILE] = { 0 };
+    for (size_t i = 0; i < member->inverse.stride; i += DENSE_TILE) {
+        double negated[DENSE_TILE][DENSE_TILE] = { { 0 } };
+        ops->tile(i + DENSE_TILE, matrix_from(member->inverse, 0, i), correlations,
+                  (struct matrix){ (double *)negated, DENSE_TILE });
+        for (size_t r = 0; r < DENSE_TILE; r++) {
+            for (size_t p = 0; p < DENSE_TILE; p++) {
+                means[p] -= negated[r][p] * member->z[i + r];
+                explained[p] += negated[r][p] * negated[r][p];
+            }
+        }
+    }
+    struct tile_prediction out;
+    for (size_t p = 0; p < DENSE_TILE; p++) {
+        out.means[p] = size * means[p];
+        out.variances[p] = size * (1 - size * explained[p]);
+    }
+    return out;
+}
+
+/* What each trial would have given at the next one's fidelity. The caller frees it. */
+static double *predict_moved(const struct member *member,
+                             const struct observations *data)
+{
+    size_t n = data->x.stride;
+    double *means = mem_alloc_array(n, sizeof *means);
+    struct matrix correlations = matrix_alloc(n, n);
+    kernel_between(member->kernel, data, data->moved, correlations);
+    for (size_t p = 0; p < n; p += DENSE_TILE) {
+        struct tile_prediction at = predict(member, matrix_from(correlations, 0, p));
+        memcpy(means + p, at.means, sizeof at.means);
+    }
+    mem_free(correlations.at);
+    return means;
+}
 
 /* "Gaussian Processes for Machine Learning" by Rasmussen and Williams, equation 5.12,
  * has the leave-one-out formula. */
@@ -16,6 +63,8 @@ static void add_means(struct ensemble_model *model, struct member *member)
 {
     const struct observations *data = model->data;
     double noise = logscale_exp(member->kernel->noise);
+    AUTO_FREE double *moved =
+        data->moved.at != NULL ? predict_moved(member, data) : NULL;
     for (size_t i = 0; i < data->ended; i++) {
         const double *row = member->inverse.at + i * member->inverse.stride;
         double weight = 0;
@@ -24,7 +73,8 @@ static void add_means(struct ensemble_model *model, struct member *member)
             weight += row[j] * member->z[j];
             precision += row[j] * row[j];
         }
-        double mean = data->y[i] - (noise + data->noise[i]) * weight;
+        double mean =
+            moved != NULL ? moved[i] : data->y[i] - (noise + data->noise[i]) * weight;
         member->best = fmax(member->best, mean);
         model->means[i] += mean / POSTERIOR_KERNELS;
         model->held_out[i] += (data->y[i] - weight / precision) / POSTERIOR_KERNELS;
@@ -100,31 +150,6 @@ static double improvement(const struct member *member, double mean, double varia
            * (1 - sqrt(noise / (noise + variance)));
 }
 
-/* For DENSE_TILE points, given their correlations with the observations. */
-static void
-add_improvements(const struct member *member, struct matrix correlations, double *sums)
-{
-    const struct dense_ops *ops = dense_best();
-    double size = logscale_exp(member->kernel->variance);
-    double means[DENSE_TILE] = { 0 };
-    double explained[DENSE_TILE] = { 0 };
-    for (size_t i = 0; i < member->inverse.stride; i += DENSE_TILE) {
-        double negated[DENSE_TILE][DENSE_TILE] = { { 0 } };
-        ops->tile(i + DENSE_TILE, matrix_from(member->inverse, 0, i), correlations,
-                  (struct matrix){ (double *)negated, DENSE_TILE });
-        for (size_t r = 0; r < DENSE_TILE; r++) {
-            for (size_t p = 0; p < DENSE_TILE; p++) {
-                means[p] -= negated[r][p] * member->z[i + r];
-                explained[p] += negated[r][p] * negated[r][p];
-            }
-        }
-    }
-    for (size_t p = 0; p < DENSE_TILE; p++) {
-        sums[p] +=
-            improvement(member, size * means[p], size * (1 - size * explained[p]));
-    }
-}
-
 void ensemble_model_rate(const struct ensemble_model *model,
                          struct matrix points,
                          double *ratings)
@@ -135,8 +160,12 @@ void ensemble_model_rate(const struct ensemble_model *model,
     for (size_t k = 0; k < model->len; k++) {
         kernel_between(model->members[k].kernel, model->data, points, correlations);
         for (size_t p = 0; p < n; p += DENSE_TILE) {
-            add_improvements(&model->members[k], matrix_from(correlations, 0, p),
-                             sums + p);
+            struct tile_prediction at =
+                predict(&model->members[k], matrix_from(correlations, 0, p));
+            for (size_t i = 0; i < DENSE_TILE; i++) {
+                sums[p + i] +=
+                    improvement(&model->members[k], at.means[i], at.variances[i]);
+            }
         }
     }
     for (size_t p = 0; p < n; p++) {

@@ -185,6 +185,22 @@ static void set_targets(struct observations *data,
     standardize(data->y, data->ended);
 }
 
+static void
+move_to_level(struct observations *data, const struct layout *layout, double level)
+{
+    size_t stride = data->x.stride;
+    data->moved =
+        (struct matrix){ mem_dup(data->x.at, data->dims * stride * sizeof(double)),
+                         stride };
+    for (size_t d = 0; d < layout->numbers; d++) {
+        for (size_t i = 0;
+             i < data->len && layout->space->params[layout->axis_of[d]].is_fidelity;
+             i++) {
+            data->moved.at[d * stride + i] = layout_from(layout, d, level);
+        }
+    }
+}
+
 void observations_init(struct observations *data,
                        const struct suggest_request *request,
                        const struct layout *layout,
@@ -217,11 +233,15 @@ void observations_init(struct observations *data,
                             data->ended + i);
     }
     set_targets(data, request);
+    if (request->fidelity > 0) {
+        move_to_level(data, layout, request->fidelity);
+    }
 }
 
 void observations_fini(struct observations *data)
 {
     mem_free(data->x.at);
+    mem_free(data->moved.at);
     mem_free(data->y);
     mem_free(data->noise);
     mem_free(data->rows);

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "core/spec/logscale.h"
+#include "samplers/cost/cost.h"
 #include "samplers/relate.h"
 
 enum {
@@ -118,6 +119,10 @@ void gp_candidates_score(struct gp_candidates *candidates, const struct scorer *
     for (size_t i = 0; i < candidates->len; i++) {
         acquisition[i] -=
             candidates->score[i] < scorer->log_success_min ? FAILURE_PENALTY : 0;
+        if (scorer->request->durations != NULL) {
+            acquisition[i] += duration_model_rate(scorer->request->durations,
+                                                  gp_candidates_point(candidates, i));
+        }
         candidates->score[i] = may_be(scorer, gp_candidates_point(candidates, i))
                                    ? candidates->score[i] + acquisition[i]
                                    : -HUGE_VAL;

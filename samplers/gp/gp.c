@@ -339,6 +339,7 @@ const struct sampler_ops sampler_gp = {
     .immediate = false,
     .options = options,
     .options_len = ARRAY_LEN(options),
+    .uses_budget = true,
     .suggest = adapted_gp_suggest,
     .since = ADAPT_RULES,
     .previous = &plain_gp,

@@ -560,7 +560,8 @@ static void put_guess(const struct inquiry *inquiry, json_t *result)
     json_put_str(guess, "outcome", judge_guess(inquiry, at, guess));
     json_t *drawn = put_array(guess, "drawn");
     for (size_t p = 0; p < space->len; p++) {
-        if (!space->params[p].has_guess && !isnan(trials_point(trials, at)[p])
+        if (!space->params[p].has_guess && !space->params[p].is_fidelity
+            && !isnan(trials_point(trials, at)[p])
             && space_cardinality(space, p) != 1) {
             json_push(drawn, json_string(space->params[p].name));
         }

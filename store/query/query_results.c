@@ -74,6 +74,11 @@ static void put_missed(const struct sweep_spec *spec,
                        json_t *trial)
 {
     json_t *list = NULL;
+    if (spec->fidelity.name != NULL && ranking->missed > 0) {
+        json_push(put_array(trial, "missed"),
+                  json_sprintf("%s = %g", spec->fidelity.name, spec->fidelity.full));
+        json_put_f64(trial, "level", ranking->level);
+    }
     for (size_t i = 0; i < spec->constraints_len; i++) {
         const struct constraint *constraint = &spec->constraints[i];
         double missed =

@@ -197,6 +197,11 @@ static bool put_ranking(struct store_reader *reader, json_t *sweep, uint64_t run
         constraint_print(&ranking->spec->constraints[i], &text);
         json_push(constraints, json_string(strbuf_cstr(&text)));
     }
+    if (ranking->spec->fidelity.name != NULL) {
+        json_t *fidelity = json_object_with("parameter", ranking->spec->fidelity.name);
+        json_put_f64(fidelity, "full", ranking->spec->fidelity.full);
+        json_put(sweep, "fidelity", fidelity);
+    }
     if (ranking->spec->more_len == 0) {
         return true;
     }

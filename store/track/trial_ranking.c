@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "core/spec/fidelity.h"
 #include "core/states.h"
 
 /* Columns of SQL_RESULTS_OF_SWEEP. */
@@ -54,6 +55,20 @@ struct reading {
     bool finished; /* a trial has */
 };
 
+static double read_level(struct db *db, const struct sweep_spec *spec, uint64_t run)
+{
+    double level = (double)NAN;
+    if (spec->fidelity.name != NULL) {
+        struct stmt *row = stmt_of(db, SQL_PARAM_ONE, run);
+        bind_text(row, spec->fidelity.name);
+        while (stmt_next(row)) {
+            IGNORE_ERR(num_parse_f64(str_from(col_text(row, 0)), &level),
+                       "it stays NaN");
+        }
+    }
+    return level;
+}
+
 static void begin_trial(struct reading *reading, struct stmt *row)
 {
     struct ranked_trial trial = { .run = col_u64(row, COL_RUN),
@@ -63,6 +78,7 @@ static void begin_trial(struct reading *reading, struct stmt *row)
         trial.results[i] = (double)NAN;
     }
     trial.results[0] = col_f64(row, COL_VALUE);
+    trial.level = read_level(row->db, reading->ranking->spec, trial.run);
     vec_push(&reading->ranking->trials, trial);
     reading->finished = reading->finished || !trial.pruned;
 }
@@ -92,7 +108,8 @@ static void judge(const struct sweep_spec *spec, struct ranked_trial *trial)
             trial->results[i] = trial->results[0];
         }
     }
-    trial->missed = results_missed(spec, trial->results);
+    trial->missed = results_missed(spec, trial->results)
+                    + fidelity_shortfall(&spec->fidelity, trial->level);
     for (size_t i = 0; i < objectives_len(spec); i++) {
         trial->losses[i] = objective_loss(results_at(spec, i), trial->results[i]);
     }

@@ -30,8 +30,8 @@ lost_runs_read(struct db *db, uint64_t sweep_run, const confirmed_list *confirme
 /* NULL if that trial is not confirmed. */
 const struct confirmed *confirmed_find(const confirmed_list *all, uint32_t number);
 
-/* ---- trial_ranking.c: ranks the trials of a sweep with several objectives or
- * constraints, in the order that core/spec/results.h defines. */
+/* ---- trial_ranking.c: ranks the trials of a sweep with several objectives,
+ * constraints or a fidelity, in the order that core/spec/results.h defines. */
 
 struct ranked_trial {
     uint64_t run; /* its key */
@@ -39,18 +39,19 @@ struct ranked_trial {
     bool pruned;
     bool confirmed; /* see core/repeat.h */
     size_t lost_runs;
-    double missed; /* results_missed */
+    double missed; /* results_missed, or fidelity_shortfall */
+    double level;  /* the value of the fidelity; NaN: none */
     double results[RESULTS_MAX];
     double losses[OBJECTIVES_MAX]; /* by which it ranks; less is better */
 };
 
 struct trial_ranking {
-    struct sweep_spec *spec;         /* only its objectives and constraints; owned */
+    struct sweep_spec *spec;         /* see sweep_spec_results; owned */
     VEC(struct ranked_trial) trials; /* that have results, the best first */
     size_t pareto_len;               /* size of the Pareto front among them … */
 };
 
-/* False: the sweep has one objective and no constraint, and nothing was read. Errors
+/* False: the sweep has one objective and nothing else, and nothing was read. Errors
  * are the connection's. */
 bool trial_ranking_read(struct db *db, uint64_t sweep_run, struct trial_ranking *out);
 void trial_ranking_fini(struct trial_ranking *ranking);

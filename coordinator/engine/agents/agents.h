@@ -255,5 +255,8 @@ void engine_requeue_abandoned(struct engine *engine,
 void engine_on_claim(struct engine *engine,
                      const struct event *event,
                      struct effects *effects);
+void engine_on_clock(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects);
 
 #endif

@@ -42,6 +42,20 @@ void engine_requeue_abandoned(struct engine *engine,
     }
 }
 
+void engine_on_clock(struct engine *engine,
+                     const struct event *event,
+                     struct effects *effects)
+{
+    const struct agent *agent = engine_heard(engine, event, effects);
+    struct sweep *sweep =
+        agent != NULL ? engine_sweep(engine, agent->only_sweep) : NULL;
+    if (sweep != NULL) {
+        sweep->has_told_clock = true;
+        sweep->told_clock_ms = event->as.clock_ms;
+        sweep_mark_dirty(engine, sweep);
+    }
+}
+
 void engine_on_claim(struct engine *engine,
                      const struct event *event,
                      struct effects *effects)

@@ -70,6 +70,8 @@ void trial_count(const struct trial *trial, uint32_t one)
 {
     struct sweep *sweep = trial->sweep;
     sweep->counts[trial->state] += trial->of == NULL ? one : 0;
+    sweep->cheap_done +=
+        trial_has_result(trial) && trial_shortfall(trial) > 0 ? one : 0;
     sweep->runs_begun +=
         trial->state != TRIAL_QUEUED && trial->state != TRIAL_CANCELLED ? one : 0;
     sweep->outside_kept += trial_is_kept_outside(trial) ? one : 0;
@@ -134,6 +136,17 @@ enum err_code trial_move(struct trial *trial, enum trial_state to, struct err *e
 uint32_t sweep_done(const struct sweep *sweep)
 {
     return sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED];
+}
+
+uint32_t sweep_compared(const struct sweep *sweep)
+{
+    return sweep_done(sweep) - sweep->cheap_done;
+}
+
+uint32_t sweep_begun(const struct sweep *sweep)
+{
+    return sweep_spent(sweep, &sweep->spec->budget) + sweep->counts[TRIAL_QUEUED]
+           + sweep->counts[TRIAL_RUNNING];
 }
 
 uint32_t sweep_spent(const struct sweep *sweep, const struct budget *budget)

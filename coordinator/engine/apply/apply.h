@@ -26,8 +26,12 @@ bool trial_ranks(const struct trial *trial);
 
 /* Finished and pruned trials. */
 uint32_t sweep_done(const struct sweep *sweep);
+/* Those of them that have the full fidelity. */
+uint32_t sweep_compared(const struct sweep *sweep);
 /* Ended trials that count against `budget->trials`. */
 uint32_t sweep_spent(const struct sweep *sweep, const struct budget *budget);
+/* The same for its own budget, and the open trials. */
+uint32_t sweep_begun(const struct sweep *sweep);
 
 /* The number of trials to show progress against; 0: bounded by time only. */
 uint64_t sweep_total(const struct sweep *sweep);
@@ -36,7 +40,9 @@ bool trial_is_allowed(const struct trial *trial, const struct sweep_spec *spec);
 
 /* Its results in the newest file's order (core/spec/results.h); out: RESULTS_MAX. */
 void trial_results(const struct trial *trial, double *out);
-/* Its constraint violation; see results_missed. */
+/* By the newest file; see fidelity_shortfall. */
+double trial_shortfall(const struct trial *trial);
+/* That, or its constraint violation; see results_missed. */
 double trial_missed(const struct trial *trial);
 /* See the order of trials in core/repeat.h. */
 bool trial_is_confirmed(const struct trial *trial);

@@ -145,6 +145,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     attempt->node_ends = attempt->agent->node->ends; /* in case it never starts */
     attempt->stop_rung = -1;
     attempt->since = engine->now;
+    attempt->told_clock_ms = trial->sweep->told_clock_ms;
     size_t more = results_len(trial->sweep->gathers->spec) - 1;
     attempt->more = more > 0 ? mem_alloc_array(more, sizeof *attempt->more) : NULL;
     standby_set(standby, trial->number, -1);
@@ -419,6 +420,8 @@ static enum err_code apply_ended(struct engine *engine,
                               engine->now.ns - attempt->since.ns);
     }
     engine_note_duration(engine, attempt, ended);
+    trial->ran_ms =
+        (trial->resumed ? trial->ran_ms : 0) + attempt_ran_ms(attempt, ended);
     trial->full_node = attempt->lacked_space ? agent->node : trial->full_node;
     trial->at_fault = is_at_fault(ended);
     trial->sweep->too_large_since +=

@@ -25,6 +25,7 @@
 #include "core/project_tags.h"
 #include "core/repeat.h"
 #include "core/spec/expr.h"
+#include "core/spec/fidelity.h"
 #include "core/spec/guess.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_keys.h"
@@ -288,6 +289,15 @@ static void gather(struct sweep *sweep, struct revision *revision)
     }
 }
 
+static void count_cheap_trials(struct sweep *sweep)
+{
+    sweep->cheap_done = 0;
+    for (size_t i = 0; i < sweep->trials.len; i++) {
+        const struct trial *trial = sweep->trials.ptr[i];
+        sweep->cheap_done += trial_has_result(trial) && trial_shortfall(trial) > 0;
+    }
+}
+
 void sweep_add_revision(struct sweep *sweep,
                         const char *text,
                         const char *mlproject,
@@ -307,7 +317,11 @@ void sweep_add_revision(struct sweep *sweep,
     const struct sweep_spec *before = sweep->spec;
     sweep->spec = spec;
     gather(sweep, revision);
-    if (before != NULL && !spec_same_rules(before, spec)) {
+    if (before != NULL && !spec_same_fidelity(before, spec)) {
+        count_cheap_trials(sweep);
+    }
+    if (before != NULL
+        && !(spec_same_rules(before, spec) && spec_same_fidelity(before, spec))) {
         stopping_rules_changed(sweep, before);
     }
     sweep->trials_total = sweep_spec_trials(spec);
@@ -458,7 +472,8 @@ static enum err_code apply_edited(const struct engine *engine,
     if (spec->repeats.most != before->repeats.most) {
         sweep_rank_confirmed(sweep);
     }
-    if (spec->constraints_len + before->constraints_len > 0) {
+    if (spec->constraints_len + before->constraints_len > 0
+        || !spec_same_fidelity(before, spec)) {
         sweep_rank_again(sweep);
     }
     sweep->model.known = sweep->model.known && same_model(&before->model, &spec->model);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "base/owned.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/spec/fidelity.h"
 
 void trial_results(const struct trial *trial, double *out)
 {
@@ -22,12 +23,26 @@ void trial_results(const struct trial *trial, double *out)
     }
 }
 
+double trial_shortfall(const struct trial *trial)
+{
+    const struct fidelity *fidelity = &trial->sweep->spec->fidelity;
+    const struct space *space = fidelity->name != NULL && trial->revision != NULL
+                                    ? trial->revision->spec->space
+                                    : NULL;
+    int32_t i = space != NULL ? space_find(space, fidelity->name) : -1;
+    double value = (double)NAN;
+    return i >= 0 && value_number(space_value(space, (size_t)i, trial->x[i]), &value)
+               ? fidelity_shortfall(fidelity, value)
+               : 0;
+}
+
 double trial_missed(const struct trial *trial)
 {
     double results[RESULTS_MAX];
     bool judged = trial->more == NULL && results_len(trial->sweep->gathers->spec) > 1;
+    /* judged: a placeholder for the best trial (engine_status.c) */
     if (trial->sweep->spec->constraints_len == 0 || judged) {
-        return 0.0; /* judged: a placeholder for the best trial (engine_status.c) */
+        return trial_shortfall(trial);
     }
     trial_results(trial, results);
     return results_missed(trial->sweep->spec, results);
@@ -78,6 +93,9 @@ static bool is_better(const struct trial *a, const struct trial *b)
     const struct sweep_spec *spec = a->sweep->spec;
     double of_a[RESULTS_MAX];
     double of_b[RESULTS_MAX];
+    if (spec->fidelity.name != NULL && trial_shortfall(a) != trial_shortfall(b)) {
+        return trial_shortfall(a) < trial_shortfall(b);
+    }
     if (lost_runs(a) != lost_runs(b) && spec->more_len == 0
         && trial_missed(a) == trial_missed(b)) {
         return lost_runs(a) < lost_runs(b);
@@ -167,7 +185,8 @@ void trial_improves(const struct trial *trial)
 {
     struct sweep *sweep = trial->sweep;
     struct improvements *improved = &sweep->improved;
-    struct improvement found = { .trial = trial->number, .done = sweep_done(sweep) };
+    struct improvement found = { .trial = trial->number,
+                                 .done = sweep_compared(sweep) };
     if (trial_missed(trial) > 0.0) {
         return;
     }

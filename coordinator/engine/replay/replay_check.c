@@ -200,7 +200,8 @@ static void check_suggested(struct replay_check *check, const struct record *rec
                               .first = record->key.trial,
                               .count = 1,
                               .cursor = check->cursor,
-                              .history_len = record->as.trial_created.history };
+                              .history_len = record->as.trial_created.history,
+                              .progress = record->as.trial_created.progress };
     check->cursor = record->as.trial_created.cursor;
     if (ask.history_len > known.history->len) {
         tell_none(check, record, "its recorded history has more trials than had ended");

@@ -15,6 +15,7 @@
 
 #include "base/assert.h"
 #include "base/mem.h"
+#include "base/minmax.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
@@ -74,6 +75,7 @@ static void forget(struct history_row *row, double *x, size_t width)
 {
     row->loss = (double)NAN;
     row->step = 0;
+    row->seconds = 0;
     for (size_t i = 0; i < width; i++) {
         x[i] = (double)NAN;
     }
@@ -111,7 +113,8 @@ static void learn(struct knowledge *known,
     double results[RESULTS_MAX];
     struct history_row row = { .trial = trial->number,
                                .state = state,
-                               .loss = (double)NAN };
+                               .loss = (double)NAN,
+                               .seconds = (double)trial->ran_ms / MS_PER_S };
     for (size_t i = history->dims; i < history->width; i++) {
         x[i] = (double)NAN;
     }
@@ -334,6 +337,41 @@ double *engine_open_points(const struct engine *engine,
 
 /* ---- asking ---- */
 
+/* Without the time that it has waited at its agent. */
+static uint32_t running_ms(const struct engine *engine, const struct attempt *attempt)
+{
+    int64_t ms = 0;
+    if (attempt != NULL && attempt->trial->sweep->has_told_clock) {
+        ms = attempt->trial->sweep->told_clock_ms - attempt->told_clock_ms;
+    } else if (attempt != NULL && attempt->start_ms > 0) {
+        ms = engine->wall.ms - attempt->start_ms;
+    }
+    return (uint32_t)min_i64(max_i64(ms, 0), UINT32_MAX);
+}
+
+/* After engine_open_points. */
+static struct budget_progress
+progress_of(const struct engine *engine, const struct sweep *sweep, uint32_t count)
+{
+    const struct sweep_spec *spec = sweep->spec;
+    const struct open_trials *open = &sweep->known->open;
+    if (spec->fidelity.name == NULL
+        && !(spec->sampler->uses_budget && spec->budget.time_ms > 0)) {
+        return (struct budget_progress){ .slots = 0 };
+    }
+    struct budget_progress progress = { .slots = sweep->occupying + count,
+                                        .begun = sweep_begun(sweep),
+                                        .clock_ms =
+                                            sweep->has_told_clock
+                                                ? sweep->told_clock_ms
+                                                : sweep_elapsed_ms(engine, sweep) };
+    for (size_t i = 0; i < open->list.len && i < PROGRESS_RUNNING_MAX; i++) {
+        progress.running_ms[i] =
+            running_ms(engine, sweep->trials.ptr[open->list.ptr[i]]->live);
+    }
+    return progress;
+}
+
 void engine_ask_sampler(struct engine *engine,
                         struct sweep *sweep,
                         uint32_t count,
@@ -352,6 +390,7 @@ void engine_ask_sampler(struct engine *engine,
                                                                .before = ask.first,
                                                                .room = count },
                                       &ask.open_len);
+        ask.progress = progress_of(engine, sweep, count);
     }
     (void)engine_known(engine, sweep->key,
                        ask.revision); /* catches up before the sampler reads */
@@ -409,6 +448,7 @@ void engine_create_trial(struct engine *engine,
                               .x_len = space->len,
                               .cursor = made.cursor,
                               .history = made.history,
+                              .progress = made.progress,
                               .enqueued = made.enqueued,
                               .by_user = made.by_user,
                               .guess = made.guess,
@@ -446,7 +486,9 @@ void engine_on_suggested(struct engine *engine,
     for (size_t i = 0; i < len; i++) {
         struct new_trial made = { .x = suggested->x + i * stride,
                                   .cursor = suggested->cursor[i],
-                                  .history = suggested->history };
+                                  .history = suggested->history,
+                                  .progress = suggested->progress };
+        made.progress.begun += made.progress.slots > 0 ? (uint32_t)i : 0;
         engine_create_trial(engine, sweep, made, effects);
     }
     sweep->exhausted = suggested->exhausted && len == suggested->len;

@@ -23,16 +23,21 @@
 /* Agents report the times, and a wrong clock must not overflow a sum. */
 #define DURATION_MS_MAX ((int64_t)1 << 40)
 
+int64_t attempt_ran_ms(const struct attempt *attempt, const struct rec_ended *ended)
+{
+    int64_t start_ms = ended->start_ms != 0 ? ended->start_ms : attempt->start_ms;
+    return start_ms <= 0 || ended->end == END_LOST
+               ? 0
+               : min_i64(max_i64(ended->end_ms, start_ms) - start_ms, DURATION_MS_MAX);
+}
+
 /* An attempt that was cut short shows only that a trial can take at least so long. */
 static void note_duration(const struct attempt *attempt, const struct rec_ended *ended)
 {
     struct durations *durations = &attempt->trial->sweep->durations;
-    int64_t start_ms = ended->start_ms != 0 ? ended->start_ms : attempt->start_ms;
-    int64_t ms =
-        min_i64(max_i64(ended->end_ms, 0) - max_i64(start_ms, 0), DURATION_MS_MAX);
+    int64_t ms = attempt_ran_ms(attempt, ended);
     bool is_whole = ended->end == END_EXITED && ended->state != TRIAL_FAILED;
-    if (start_ms <= 0 || ended->end == END_LOST
-        || (!is_whole && ms <= durations->longest_ms)) {
+    if (ms == 0 || (!is_whole && ms <= durations->longest_ms)) {
         return;
     }
     durations->ms[durations->next] = ms;

@@ -49,8 +49,7 @@ uint64_t sweep_budget_left(const struct sweep *sweep)
     if (budget == 0) {
         return UINT64_MAX;
     }
-    uint64_t begun = (uint64_t)sweep_spent(sweep, &sweep->spec->budget)
-                     + sweep->counts[TRIAL_QUEUED] + sweep->counts[TRIAL_RUNNING];
+    uint64_t begun = sweep_begun(sweep);
     return begun < budget ? budget - begun : 0;
 }
 

@@ -105,6 +105,7 @@ struct new_trial {
     const double *x;  /* the space's length */
     uint64_t cursor;  /* sampler's, after this point */
     uint64_t history; /* history rows that the sampler saw */
+    struct budget_progress progress;
     bool enqueued;
     bool by_user;        /* enqueued by a command, not by the file */
     bool guess, related; /* as in struct rec_trial_created */
@@ -228,6 +229,8 @@ void sweep_reconcile_hold(struct engine *engine,
 void engine_note_duration(struct engine *engine,
                           const struct attempt *attempt,
                           const struct rec_ended *ended);
+/* 0: not known. */
+int64_t attempt_ran_ms(const struct attempt *attempt, const struct rec_ended *ended);
 /* Whether so many trials of the sweep, one after the other, are likely to finish there.
  */
 bool agent_has_time(const struct engine *engine,

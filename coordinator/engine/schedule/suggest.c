@@ -44,6 +44,9 @@ void suggest_find(const struct suggest_known *known,
                                        .open_len = ask->open_len,
                                        .tried = known->tried,
                                        .failures_teach = known->failures_teach,
+                                       .budget_trials = spec->budget.trials,
+                                       .budget_ms = spec->budget.time_ms,
+                                       .progress = ask->progress,
                                        .batch = known->tried != NULL ? &batch : NULL };
     *answer_out = (struct suggest_answer){
         .x = mem_alloc_array((size_t)ask->count * dims, sizeof *answer_out->x),
@@ -51,6 +54,7 @@ void suggest_find(const struct suggest_known *known,
     };
     for (uint32_t i = 0; i < ask->count; i++) {
         request.trial = ask->first + i;
+        request.progress.begun = ask->progress.begun + i;
         double *x = answer_out->x + i * dims;
         answer_out->cursor[i] = dims == 0 ? request.cursor : 0;
         enum err_code code =
@@ -84,6 +88,7 @@ struct ev_suggested suggest_answer_event(const struct fx_suggest *ask,
     return (struct ev_suggested){ .sweep = ask->sweep,
                                   .first = ask->first,
                                   .history = ask->history_len,
+                                  .progress = ask->progress,
                                   .len = answer->len,
                                   .x = answer->x,
                                   .cursor = answer->cursor,

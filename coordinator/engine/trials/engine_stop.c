@@ -20,22 +20,25 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "core/spec/fidelity.h"
 
 /* ---- what rules look at ---- */
 
 static bool same_metric(const struct sweep_spec *a, const struct sweep_spec *b)
 {
-    return a->stop_goal == b->stop_goal && strcmp(a->stop_metric, b->stop_metric) == 0;
+    return a->stop_goal == b->stop_goal && strcmp(a->stop_metric, b->stop_metric) == 0
+           && spec_same_fidelity(a, b);
 }
 
-/* It is no further run of a trial, which runs to its end.
+/* It is no further run of a trial, nor below the full fidelity: those run to their end.
  * The trial was made under a file whose rule looks at what today's looks at, and so did
  * all between: else its curve would have holes. */
 static bool has_curve(const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;
     return sweep_spec_stops(sweep->spec) && trial->of == NULL
-           && trial->revision->number >= sweep->stopping.since;
+           && trial->revision->number >= sweep->stopping.since
+           && trial_shortfall(trial) == 0;
 }
 
 static double loss_of(const struct sweep_spec *spec, double value)

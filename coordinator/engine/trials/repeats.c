@@ -153,7 +153,7 @@ static const struct trial *clearly_better(const struct trial *trial,
     const struct trial *best = sweep->best;
     /* With several results, one alone cannot decide. */
     if (!sweep->spec->repeats.clear || results_len(sweep->spec) > 1 || best == NULL
-        || best == trial
+        || best == trial || trial_shortfall(trial) != trial_shortfall(best)
         || !objective_better(&sweep->spec->objective, best->value, runs->value)) {
         return NULL;
     }
