@@ -2,7 +2,7 @@
 add_compile_options(${WINNOW_HOT_CODE_OPTIONS})
 
 # Suggestion algorithms, pure.
-add_module(samplers . * EXCLUDE "^exports[.]c|_avx")
+add_module(samplers . * gp/adapt gp/cost EXCLUDE "^exports[.]c|_avx")
 target_link_libraries(samplers PUBLIC core)
 
 # One source of vector arithmetic for each width of registers (tpe/score.h, dense.c).

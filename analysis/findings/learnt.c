@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* learnt.c – repeats what the samplers learn (samplers/adapt/) on a sweep's finished
+/* learnt.c – repeats what the samplers learn (samplers/gp/adapt/) on a sweep's finished
  * trials, and keeps what is clear enough to be said. */
 #include "analysis/findings/findings.h"
 
 #include <math.h>
 
-#include "samplers/adapt/adapt.h"
+#include "samplers/gp/adapt/adapt.h"
 
 /* A scale is reported if its range spans a factor of 100, the warp one of 30, and the
  * results are 3,000 times as likely with it. */

@@ -9,11 +9,11 @@
  * Most real objectives are too noisy for that process to predict well. Its trials then
  * go to an ensemble that is made for noise. See docs/reference/samplers.md, and
  * bench/tuning/README.md for measurements. */
-#include "samplers/adapt/adapt.h"
 #include "samplers/auto/internal.h"
-#include "samplers/cost/cost.h"
 #include "samplers/ensemble/ensemble.h"
 #include "samplers/fresh.h"
+#include "samplers/gp/adapt/adapt.h"
+#include "samplers/gp/cost/cost.h"
 #include "samplers/open/inferred.h"
 #include "samplers/samplers.h"
 

@@ -5,7 +5,7 @@
 #include <math.h>
 
 #include "core/spec/logscale.h"
-#include "samplers/cost/cost.h"
+#include "samplers/gp/cost/cost.h"
 #include "samplers/relate.h"
 
 enum {

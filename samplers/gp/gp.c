@@ -4,8 +4,8 @@
  * black-box functions", 1998). See docs/reference/samplers.md. */
 #include <math.h>
 
-#include "samplers/adapt/adapt.h"
 #include "samplers/fresh.h"
+#include "samplers/gp/adapt/adapt.h"
 #include "samplers/gp/gp.h"
 #include "samplers/gp/internal.h"
 #include "samplers/open/inferred.h"

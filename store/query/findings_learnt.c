@@ -3,7 +3,7 @@
 #include "store/query/internal.h"
 
 #include "analysis/findings/findings.h"
-#include "samplers/adapt/adapt.h"
+#include "samplers/gp/adapt/adapt.h"
 
 static json_t *divergence_json(const struct trials *trials, const struct learnt *learnt)
 {

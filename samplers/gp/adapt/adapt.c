@@ -2,14 +2,14 @@
 /* adapt.c – keeps a copy of the space with warps, and one of the history with diverged
  * trials as failures. Both follow from a prefix of the history, so a replay finds the
  * same. */
-#include "samplers/adapt/adapt.h"
+#include "samplers/gp/adapt/adapt.h"
 
 #include <math.h>
 
-#include "samplers/cost/cost.h"
+#include "samplers/gp/cost/cost.h"
 
 enum {
-    REFIT_SHARE = 6, /* as in gp/fit_cache.c, so that both mostly fit anew together */
+    REFIT_SHARE = 6, /* as in fit_cache.c, so that both mostly fit anew together */
     ROWS_MAX = 2000  /* among which results are sought */
 };
 

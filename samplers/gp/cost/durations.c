@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* durations.c – Bayesian linear regression of log seconds. Each number gives a linear
  * and a square term, and each choice a term for each of its first items. */
-#include "samplers/cost/cost.h"
+#include "samplers/gp/cost/cost.h"
 
 #include <math.h>
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* level.c – follows the schedule of a fidelity, by trials or by time. */
-#include "samplers/cost/cost.h"
+#include "samplers/gp/cost/cost.h"
 
 #include "core/spec/fidelity.h"
 #include "core/spec/logscale.h"

@@ -2,7 +2,7 @@
 /* diverged.c – separates the results of trainings that diverged from the others. Such
  * results lie beyond a wide gap, or all at the same worst level, such as chance.
  * bench/tuning/README.md compares these rules with others. */
-#include "samplers/adapt/adapt.h"
+#include "samplers/gp/adapt/adapt.h"
 
 #include <math.h>
 

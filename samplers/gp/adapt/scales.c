@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* scales.c – chooses a warp for each linear range, one parameter at a time, by the
  * marginal likelihood of a Gaussian process. */
-#include "samplers/adapt/adapt.h"
+#include "samplers/gp/adapt/adapt.h"
 
 #include <math.h>
 
