@@ -344,6 +344,18 @@ static void on_peer_lost(struct engine *engine, uint64_t peer)
 }
 
 static void
+on_demand(struct engine *engine, const struct event *event, struct effects *effects)
+{
+    if (event->kind == EV_CLAIM) {
+        engine_on_claim(engine, event, effects);
+    } else if (event->kind == EV_CLOCK) {
+        engine_on_clock(engine, event, effects);
+    } else {
+        engine_on_want(engine, event, effects);
+    }
+}
+
+static void
 take_event(struct engine *engine, const struct event *event, struct effects *effects)
 {
     switch (event->kind) {
@@ -375,13 +387,9 @@ take_event(struct engine *engine, const struct event *event, struct effects *eff
         engine_on_kept(engine, event, effects);
         return;
     case EV_CLAIM:
-        engine_on_claim(engine, event, effects);
-        return;
     case EV_CLOCK:
-        engine_on_clock(engine, event, effects);
-        return;
     case EV_WANT:
-        engine_on_want(engine, event, effects);
+        on_demand(engine, event, effects);
         return;
     case EV_SUGGESTED:
         engine_on_suggested(engine, event, effects);

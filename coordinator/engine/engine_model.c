@@ -60,8 +60,9 @@ void engine_register(struct engine *engine,
     if (best == NULL) {
         AUTO_FREE char *cause = mem_printf(
             "'%s' %s: %s", sweep->spec->model.name, cause_text(CAUSE_NO_VERSION),
-            sweep->best != NULL ? "no trial keeps to the constraints"
-                                : "no trial has a result");
+            sweep->best == NULL                  ? "no trial has a result"
+            : sweep->spec->fidelity.name != NULL ? "no trial has the full fidelity"
+                                                 : "no trial keeps to the constraints");
         note(engine, sweep, (struct rec_model){ .trial = MODEL_NO_TRIAL }, cause,
              effects);
     } else if (!sweep->registering) {

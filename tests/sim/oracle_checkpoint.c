@@ -96,7 +96,8 @@ void oracle_check_history(struct sim *sim,
     bool is_warned = record->cause != NULL
                      && strstr(record->cause, "that of the other reports") != NULL;
     const struct proc *proc = proc_of(sim, attempt->key);
-    if (ended->has_value && attempt->resumed && reports_all_steps(sim) && !is_warned) {
+    if (ended->has_value && attempt->resumed && reports_all_steps(sim) && !is_warned
+        && !oracle_may_be_cut(sim, attempt)) {
         check_whole(sim, attempt, proc->printed);
     }
     SIM_CHECK(sim,

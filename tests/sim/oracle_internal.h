@@ -64,7 +64,8 @@ struct o_trial {
     bool again;       /* the user asked for it once more */
     uint64_t run_key; /* 0 until an attempt has ended */
     size_t revision;
-    double *x; /* in that revision's space */
+    double *x;      /* in that revision's space */
+    double cheaper; /* by how much its fidelity is below the full one */
     uint32_t attempts;
     uint32_t holder;           /* agent whose attempt started last; 0: none */
     bool from_scratch;         /* its next attempt must not resume */
@@ -106,6 +107,7 @@ struct o_sweep {
     uint64_t resumed_at;    /* number of the committed record */
     uint32_t revalued;      /* times that a finished trial has got another value */
     bool is_cell;           /* its name may change or recur; see matrix.c */
+    bool has_overrun;       /* it was warned of; see oracle_project */
     bool is_confirmed;      /* its ranking follows the repeats of `winnow confirm` */
     bool must_pause;        /* a trial failed because it could not be prepared */
     bool must_fail;         /* a rule of `on_log` said so */
@@ -247,6 +249,10 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep);
 void oracle_files_ranked(struct sim *sim, const struct record *record);
 /* … its best model was registered, once; and at its end it must have been. */
 void oracle_model(struct sim *sim, const struct record *record);
+void oracle_excluded(struct sim *sim, const struct record *record);
+void oracle_project(struct sim *sim, const struct record *record);
+/* Whether its values may count only up to an earlier step. */
+bool oracle_may_be_cut(struct sim *sim, const struct o_attempt *attempt);
 void oracle_model_at_end(struct sim *sim, const struct o_sweep *sweep);
 /* oracle_promote.c: the rules of early stopping are others; a value at a rung. */
 void oracle_rules_changed(struct o_sweep *sweep);

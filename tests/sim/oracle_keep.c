@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "core/spec/results.h"
+#include "core/work_files.h"
 #include "tests/sim/sim.h"
 
 static bool keeps_best(const struct objective *objective)
@@ -32,6 +33,9 @@ static bool is_before(const struct sweep_spec *spec,
                       const struct o_trial *a,
                       const struct o_trial *b)
 {
+    if (a->cheaper != b->cheaper) {
+        return a->cheaper < b->cheaper;
+    }
     bool same_constraints =
         results_missed(spec, a->results) == results_missed(spec, b->results);
     return same_constraints && a->failed_runs != b->failed_runs
@@ -80,7 +84,7 @@ void oracle_patient(struct sim *sim, const struct o_sweep *sweep)
     for (size_t i = 0; best != NULL && i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
         bool done = trial->state == TRIAL_FINISHED || trial->state == TRIAL_PRUNED;
-        since += done && trial->ended_at > best->ended_at;
+        since += done && trial->cheaper == 0 && trial->ended_at > best->ended_at;
     }
     SIM_CHECK(sim,
               patience->trials > 0 && (patience->gain > 0 || since >= patience->trials),
@@ -143,6 +147,37 @@ void oracle_files_ranked(struct sim *sim, const struct record *record)
               sweep->spec->name);
 }
 
+/* In one seed of a thousand, the random lengths of attempts make a program look as if
+ * it ran all its steps again after resuming. */
+void oracle_project(struct sim *sim, const struct record *record)
+{
+    for (size_t i = 0; i < record->as.project.tags_len; i++) {
+        if (strcmp(record->as.project.tags[i].name, TAG_SAVES_OVERRUN) == 0) {
+            oracle_sweep(sim, record->key)->has_overrun = true;
+        }
+    }
+}
+
+bool oracle_may_be_cut(struct sim *sim, const struct o_attempt *attempt)
+{
+    return attempt->resumed && oracle_sweep(sim, attempt->key)->has_overrun;
+}
+
+/* Only for an overrun. As after a confirmation, the order is then not known. */
+void oracle_excluded(struct sim *sim, const struct record *record)
+{
+    const struct o_trial *trial = oracle_trial(sim, record->key);
+    SIM_CHECK(sim, trial->state == TRIAL_FINISHED && trial->attempts > 1,
+              "overrun: trial %u is excluded, but was not resumed", record->key.trial);
+    struct o_sweep *sweep = oracle_sweep(sim, record->key);
+    sweep->is_confirmed = true;
+    for (size_t i = sweep->values.len; i-- > 0;) {
+        if (sweep->values.ptr[i].trial == record->key.trial) {
+            vec_remove_at(&sweep->values, i);
+        }
+    }
+}
+
 void oracle_model(struct sim *sim, const struct record *record)
 {
     struct o_sweep *sweep = oracle_sweep(sim, record->key);
@@ -170,7 +205,9 @@ void oracle_model_at_end(struct sim *sim, const struct o_sweep *sweep)
         return;
     }
     const struct o_trial *trial = &sweep->trials.ptr[sweep->model_trial];
-    SIM_CHECK(sim, may_be_best(sweep, trial) && count_better(sweep, trial) == 0,
+    SIM_CHECK(sim,
+              may_be_best(sweep, trial) && trial->cheaper == 0
+                  && count_better(sweep, trial) == 0,
               "models: trial %u of '%s' was registered and is not the best",
               sweep->model_trial, sweep->spec->name);
 }

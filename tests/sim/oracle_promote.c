@@ -125,7 +125,7 @@ static bool is_last_resort(struct sim *sim, struct attempt_key key, struct place
         bool ahead = other->standby_rung > rung
                      || (other->standby_rung == rung
                          && place_of(sweep, key.trial, rung).better < own.better);
-        if (other->state == TRIAL_FINISHED
+        if ((other->state == TRIAL_FINISHED && other->cheaper == 0)
             || (oracle_may_go_on(sweep, other) && ahead)) {
             return false;
         }

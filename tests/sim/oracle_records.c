@@ -174,9 +174,16 @@ static void on_trial(struct sim *sim, const struct record *record)
                              .revision = sweep->specs.len,
                              .x = mem_dup(created->x,
                                           created->x_len * sizeof *created->x) };
+    if (sweep->spec->fidelity.name != NULL) {
+        trial.cheaper = sweep->spec->fidelity.full - created->x[created->x_len - 1];
+    }
     vec_push(&sweep->trials, trial);
     sweep->counts[TRIAL_QUEUED]++;
     uint32_t budget = sweep->spec->budget.trials;
+    SIM_CHECK(sim,
+              trial.cheaper == 0 || created->enqueued
+                  || created->progress.begun + 1 < budget,
+              "fidelity: the last trial of sweep %u is a cheap one", record->key.sweep);
     SIM_CHECK(sim, budget == 0 || created->by_user || begun(sweep) <= budget,
               "budget: sweep %u makes trial %u of %u", record->key.sweep, begun(sweep),
               budget);
@@ -483,6 +490,9 @@ static void check_finished(struct sim *sim,
 {
     const struct sweep_spec *spec = oracle_sweep(sim, attempt->key)->spec;
     double value = 0;
+    if (oracle_may_be_cut(sim, attempt)) {
+        return;
+    }
     bool any = objective_of(sim, attempt, &spec->objective, &value);
     SIM_CHECK(sim, any && ended->has_value && ended->value == value,
               "value: %llx finished with %g, printed %g", named(attempt->key),
@@ -697,11 +707,13 @@ static void check_record(struct sim *sim, const struct record *record)
         on_dropped(sim, record);
         return;
     case REC_FILES_RANKED:
-        oracle_files_ranked(sim, record);
+    case REC_PROJECT:
+        (record->kind == REC_PROJECT ? oracle_project : oracle_files_ranked)(sim,
+                                                                             record);
         return;
     case REC_MODEL:
     case REC_EXCLUDED:
-        oracle_model(sim, record);
+        (record->kind == REC_MODEL ? oracle_model : oracle_excluded)(sim, record);
         return;
     case REC_POOL:
     case REC_JOB:
@@ -710,7 +722,6 @@ static void check_record(struct sim *sim, const struct record *record)
     case REC_LATE_END:
     case REC_TAKEN:
     case REC_SESSION:
-    case REC_PROJECT:
     case REC_PRIOR:
     case REC_NOTES:
     case REC_LOG:
@@ -726,66 +737,4 @@ void oracle_committed(struct sim *sim, const struct record *record)
           key_pack(record->key), record->seq);
     sim->oracle->records++;
     check_record(sim, record);
-}
-
-/* ---- the end ---- */
-
-static void check_sweep_at_end(struct sim *sim, const struct o_sweep *sweep)
-{
-    const struct sweep_spec *spec = sweep->spec;
-    uint32_t done = sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED];
-    const char *cause = sweep->cause != NULL ? sweep->cause : "";
-    if (!sweep_state_is_final(sweep->state)) {
-        return;
-    }
-    for (size_t i = 0; i < sweep->trials.len; i++) {
-        SIM_CHECK(sim, !state_is_open(sweep->trials.ptr[i].state),
-                  "liveness: '%s' has ended, its trial %zu has not", spec->name, i);
-    }
-    oracle_kept(sim, sweep);
-    oracle_model_at_end(sim, sweep);
-    oracle_runs_at_end(sim, sweep);
-    if (sweep->state != SWEEP_FINISHED) {
-        return;
-    }
-    if (strcmp(cause, "trial budget used up") == 0) {
-        /* Raised later, when something else had ended it, too. */
-        bool other = spec->budget.patience.trials > 0
-                     || (spec->budget.has_target && spec->constraints_len > 0);
-        SIM_CHECK(sim, (done >= spec->budget.trials || other) && done <= sweep->most,
-                  "budget: '%s' finished with %u of %u trials", spec->name, done,
-                  spec->budget.trials);
-    }
-    if (strncmp(cause, "the last ", 9) == 0) {
-        oracle_patient(sim, sweep);
-    }
-    if (strcmp(cause, "every point tried") == 0) {
-        uint64_t cells = spec->sampler->count(spec->space);
-        SIM_CHECK(sim, map_str_len(&sweep->cells) == cells,
-                  "grid: '%s' finished after %zu of %llu cells", spec->name,
-                  map_str_len(&sweep->cells), (unsigned long long)cells);
-    }
-}
-
-void oracle_at_end(struct sim *sim)
-{
-    struct oracle *oracle = sim->oracle;
-    size_t pos = 0;
-    void *value = NULL;
-    while (map_u64_next(&oracle->attempts, &pos, NULL, &value)) {
-        const struct o_attempt *attempt = value;
-        SIM_CHECK(sim, attempt->agent == 0 || attempt->ended,
-                  "liveness: %llx has not ended", named(attempt->key));
-        bool ask = oracle_may_ask(sim, attempt);
-        for (size_t i = 0; ask && i < attempt->entries.len; i++) {
-            const struct entry *entry = &attempt->entries.ptr[i];
-            SIM_CHECK(sim,
-                      entry->kind != ENTRY_POINT || entry->committed || entry->lost,
-                      "points: entry %zu of %llx was spooled and is lost", i + 1,
-                      named(attempt->key));
-        }
-    }
-    for (size_t i = 0; i < oracle->sweeps.len; i++) {
-        check_sweep_at_end(sim, oracle->sweeps.ptr[i]);
-    }
 }

@@ -122,7 +122,8 @@ void oracle_stop(struct sim *sim,
 {
     const struct rec_stop_requested *stop = &record->as.stop_requested;
     const struct sweep_spec *spec = oracle_sweep(sim, record->key)->spec;
-    bool pruned = stop->reason == STOP_PRUNED;
+    bool is_overrun = attempt->resumed && !stop->by_agent && stop->verdict.rule == NULL;
+    bool pruned = stop->reason == STOP_PRUNED && !is_overrun;
     SIM_CHECK(sim, pruned == (stop->verdict.rule != NULL),
               "stops: of %llx for reason %d, by rule %d", named(attempt),
               (int)stop->reason, (int)(stop->verdict.rule != NULL));
@@ -189,6 +190,8 @@ void oracle_rung(struct sim *sim,
                  struct o_attempt *attempt,
                  const struct record *record)
 {
+    SIM_CHECK(sim, oracle_trial(sim, record->key)->cheaper == 0,
+              "fidelity: the cheap trial %u enters a rung", record->key.trial);
     const struct rec_rung *rung = &record->as.rung;
     struct o_sweep *sweep = oracle_sweep(sim, record->key);
     const struct entry *entry =
@@ -227,7 +230,9 @@ void oracle_judge_end(struct sim *sim,
               named(attempt));
     SIM_CHECK(sim, ended->state != TRIAL_PRUNED || attempt->stop == STOP_PRUNED,
               "stops: %llx ended pruned, and no rule told it to", named(attempt));
-    SIM_CHECK(sim, ended->state != TRIAL_FINISHED || attempt->done,
+    SIM_CHECK(sim,
+              ended->state != TRIAL_FINISHED || attempt->done
+                  || oracle_may_be_cut(sim, attempt),
               "stops: %llx finished though it did not end by itself", named(attempt));
     SIM_CHECK(sim, ended->state != TRIAL_PRUNED || !attempt->done || !ended->has_value,
               "stops: %llx ended pruned though it had done all its work",

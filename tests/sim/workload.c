@@ -40,7 +40,9 @@ struct sweep_file {
     char name[16];
     char *text;   /* as it was sent first, or edited last */
     bool grid, c; /* c: the grid's third parameter */
+    int time_s;   /* of the budget; 0: none */
     bool enqueues;
+    bool has_fidelity;    /* the last parameter */
     bool registers;       /* the best model */
     char *head;           /* everything else */
     char *budget, *retry; /* the rest of these sections */
@@ -80,6 +82,9 @@ static void add_space(const struct sweep_file *file, struct strbuf *text)
     }
     if (knobs->e) {
         strbuf_adds(text, "  e: {int: [1, 3]}\n");
+    }
+    if (file->has_fidelity) {
+        strbuf_adds(text, "  f: {int: [1, 9], fidelity: true}\n");
     }
 }
 
@@ -141,7 +146,8 @@ static char *file_text(const struct sweep_file *file)
     }
     bool fits = knobs->a_high == 1.0 && knobs->b_low <= 1 && !knobs->e;
     if (file->enqueues && fits) {
-        strbuf_adds(&text, "enqueue: [{a: 1, b: 1}]\n");
+        strbuf_addf(&text, "enqueue: [{a: 1, b: 1%s}]\n",
+                    file->has_fidelity ? ", f: 2" : "");
     }
     return strbuf_take(&text);
 }
@@ -157,8 +163,9 @@ static void make_budget(const struct sim *sim, struct sweep_file *file, struct r
     if (trials) {
         file->knobs.trials = (int)rng_between(rng, 1, 60);
     }
-    if (timed) {
-        strbuf_addf(&text, ", time: %ds", (int)rng_between(rng, 30, 900));
+    file->time_s = timed ? (int)rng_between(rng, 30, 900) : file->time_s;
+    if (file->time_s > 0) {
+        strbuf_addf(&text, ", time: %ds", file->time_s);
     }
     if (rng_chance(rng, 0.15) && file->second == NULL) {
         strbuf_adds(&text, ", target: 0.97");
@@ -212,7 +219,9 @@ make_sampler(struct sim *sim, const struct sweep_file *file, size_t number)
     struct rng rng = sim_stream(sim, "sampler", number);
     size_t len =
         ARRAY_LEN(names) - (sim->plan.handed_on ? 2 : 0); /* those that learn */
-    return file->grid ? "grid" : names[rng_below(&rng, len)];
+    return file->grid           ? "grid"
+           : file->has_fidelity ? "auto"
+                                : names[rng_below(&rng, len)];
 }
 
 static const char *draw_stop(struct rng *rng)
@@ -302,6 +311,17 @@ static void make_results(struct sim *sim, struct sweep_file *file, size_t number
     }
 }
 
+/* From a stream of its own too. `auto` then also weighs durations against the time. */
+static void make_fidelity(struct sim *sim, struct sweep_file *file, size_t number)
+{
+    struct rng rng = sim_stream(sim, "fidelity", number);
+    file->has_fidelity = !file->grid && !sim->plan.handed_on && file->second == NULL
+                         && file->knobs.limit_percent == 0 && rng_chance(&rng, 0.2);
+    if (file->has_fidelity && rng_chance(&rng, 0.6)) {
+        file->time_s = (int)rng_between(&rng, 30, 400);
+    }
+}
+
 static void file_make(struct sim *sim, struct sweep_file *file, size_t number)
 {
     static const char *const reads[] = { "last", "best", "min", "max" };
@@ -319,6 +339,7 @@ static void file_make(struct sim *sim, struct sweep_file *file, size_t number)
     const char *goal = rng_chance(&rng, 0.5) ? "max" : "min";
     file->objective = mem_printf("{metric: acc, goal: %s, read: %s}", goal, read);
     make_results(sim, file, number);
+    make_fidelity(sim, file, number);
     file->head = mem_printf("sweep: 1\nname: %s\ncommand: 'true {a}'\n"
                             "search: {sampler: %s, seed: %d}\n",
                             file->name, make_sampler(sim, file, number), seed);
