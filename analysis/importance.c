@@ -428,12 +428,14 @@ static void find_fast(struct importance *importance, const struct trials *trials
 }
 
 /* The important parameter with the largest overall share that has no place yet. */
-static struct weight *next_in_headline(const struct importance *importance)
+static struct weight *next_in_headline(const struct importance *importance,
+                                       const struct space *space)
 {
     struct weight *next = NULL;
     for (size_t i = 0; i < importance->len; i++) {
         struct weight *weight = &importance->weights[i];
         if (weight->important && weight->headline == 0
+            && !space->params[weight->param].is_fidelity
             && weight->overall.low >= HEADLINE_SHARE
             && (next == NULL || weight->overall.mean > next->overall.mean)) {
             next = weight;
@@ -443,8 +445,9 @@ static struct weight *next_in_headline(const struct importance *importance)
 }
 
 /* The only place that decides what may be announced. There is a headline if the
- * interval of its first parameter lies above those of all that it leaves out. */
-static void find_headline(struct importance *importance)
+ * interval of its first parameter lies above those of all that it leaves out. A
+ * fidelity is no choice to make, so it does not count. */
+static void find_headline(struct importance *importance, const struct space *space)
 {
     struct weight *weights = importance->weights;
     double lead = 0;
@@ -454,15 +457,16 @@ static void find_headline(struct importance *importance)
                                && weights[i].trials >= IMPORTANT_TRIALS;
     }
     for (size_t place = 1; place <= HEADLINE_MAX; place++) {
-        struct weight *next = next_in_headline(importance);
+        struct weight *next = next_in_headline(importance, space);
         if (next != NULL) {
             next->headline = place;
             lead = place == 1 ? next->overall.low : lead;
         }
     }
     for (size_t i = 0; i < importance->len; i++) {
-        supported =
-            supported && (weights[i].headline > 0 || weights[i].overall.high < lead);
+        supported = supported
+                    && (weights[i].headline > 0 || weights[i].overall.high < lead
+                        || space->params[weights[i].param].is_fidelity);
     }
     for (size_t i = 0; i < importance->len && !supported; i++) {
         weights[i].headline = 0;
@@ -491,7 +495,7 @@ void importance_find(struct importance *importance,
         fit_models(importance, trials);
     }
     qsort(importance->weights, len, sizeof *importance->weights, compare_weights);
-    find_headline(importance);
+    find_headline(importance, trials->space);
 }
 
 void importance_fini(struct importance *importance)

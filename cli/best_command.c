@@ -8,6 +8,7 @@
 #include "cli/tables/matrix_report.h"
 #include "client/init/init.h"
 #include "client/project/shell_environment.h"
+#include "client/reports/levels.h"
 
 /* Whether the current directory is this one of a project, in whichever checkout. */
 static bool is_in_workdir(const char *workdir)
@@ -141,7 +142,11 @@ int best_command(const struct opts *opts, json_t *args)
                        text_or(json_str(trial, "no_command"), "none was recorded"));
             return err_exit_status(ERR_STATE);
         }
-        if (json_object_get(trial, "missed") != NULL) {
+        if (trial_missed_fidelity(trial) != NULL) {
+            output_say("trial %lld is below the full fidelity, %s",
+                       (long long)json_int(trial, "number"),
+                       trial_missed_fidelity(trial));
+        } else if (json_object_get(trial, "missed") != NULL) {
             output_say("trial %lld misses a constraint",
                        (long long)json_int(trial, "number"));
         }

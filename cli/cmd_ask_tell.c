@@ -227,6 +227,8 @@ const struct verb cli_ask_tell = {
             "  {\"info\":true}                       id, objectives, space and trials done\n\n"
             "A report also accepts \"values\", to send other objectives and constraints early.\n"
             "A tell accepts \"tags\", a map of strings, and the \"cause\" of a failure.\n"
+            "A simulation can give its own times: \"seconds\" in a tell is the trial's\n"
+            "duration, and \"clock\" in an ask is the seconds of budget.time used so far.\n"
             "After \"stop\":true, end the trial with {\"tell\":0,\"state\":\"pruned\"}. An invalid\n"
             "request returns {\"error\":…}. At the end of its input, the command releases all\n"
             "open trials and exits.\n\n"

@@ -24,6 +24,7 @@
 #include "cli/io/output.h"
 #include "cli/tables/tables.h"
 #include "cli/term/term.h"
+#include "client/reports/levels.h"
 #include "client/reports/search_outline.h"
 
 /* Text of one table. */
@@ -138,7 +139,10 @@ static enum err_code read_best(const struct compare *compare,
     if (read_shown(compare, json_text(trial, "run_id"), out, err) != ERR_OK) {
         return err->code;
     }
-    if (json_object_get(trial, "missed") != NULL) {
+    if (trial_missed_fidelity(trial) != NULL) {
+        output_say("%s: " NO_FULL_TRIAL, text, trial_missed_fidelity(trial),
+                   json_num(trial, "level"));
+    } else if (json_object_get(trial, "missed") != NULL) {
         output_say("no trial of '%s' meets all constraints; using the closest one",
                    text);
     } else if (json_flag(trial, "front")) {

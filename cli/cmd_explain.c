@@ -74,6 +74,30 @@ static void put_best_study_number(struct look *look, const char *id, json_t *swe
     }
 }
 
+/* The value of the fidelity in this trial, or in the newest one of this sweep. */
+static void put_level(struct look *look, const json_t *found, const json_t *sweep)
+{
+    json_t *fidelity = json_object_get(sweep, "fidelity");
+    AUTO_JSON json_t *newest = NULL;
+    if (fidelity != NULL && json_str(found, "sweep_id") == NULL) {
+        const char *state = NULL;
+        json_t *count = NULL;
+        long long trials = 0;
+        json_object_foreach(json_object_get(sweep, "trials"), state, count)
+        {
+            trials += json_integer_value(count);
+        }
+        AUTO_FREE char *ref = mem_printf("%s/%lld", json_text(found, "id"), trials - 1);
+        IGNORE_ERR(look_ask(look, "show", "ref", ref, &newest, NULL),
+                   "it has no trial yet");
+        found = newest;
+    }
+    if (fidelity != NULL) {
+        json_copy_member(json_object_get(found, "params"),
+                         json_text(fidelity, "parameter"), fidelity, "level");
+    }
+}
+
 /* Without a coordinator, the engine does not know that one is queued as a job. */
 static void put_wait_reason(struct look *look,
                             const struct where *where,
@@ -164,6 +188,7 @@ explain(const struct opts *opts, bool is_table, json_t **found_out, struct err *
         put_best_study_number(look, json_text(found, "id"),
                               json_object_get(now, "sweep"));
     }
+    put_level(look, found, json_object_get(now, "sweep"));
     json_put(found, "now", now);
     if (is_table && json_flag(found, "interrupted")) {
         correct_next(look, &where, ref, found);

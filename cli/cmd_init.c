@@ -138,7 +138,7 @@ read_option(struct init *init, struct str name, const char *value, struct err *e
     bool is_goal = str_eq_c(name, "--minimize") || str_eq_c(name, "--maximize");
     if (!is_goal && !str_eq_c(name, "--timeout") && !str_eq_c(name, "--trials")
         && !str_eq_c(name, "--name") && !str_eq_c(name, "-o")
-        && !str_eq_c(name, "--output")) {
+        && !str_eq_c(name, "--output") && !str_eq_c(name, "--fidelity")) {
         return err_set(err, ERR_USAGE,
                        "init: unknown option '%.*s', see winnow init --help",
                        STR_ARG(name));
@@ -159,6 +159,8 @@ read_option(struct init *init, struct str name, const char *value, struct err *e
         init->limit = value;
     } else if (str_eq_c(name, "--name")) {
         init->input.name = value;
+    } else if (str_eq_c(name, "--fidelity")) {
+        init->input.fidelity = value;
     } else if (str_eq_c(name, "--trials")) {
         struct opt_reader r = { .opts = &(struct opts){ .values[OPT_TRIALS] = value },
                                 .err = err };
@@ -241,6 +243,10 @@ static char *title_of(const struct infer_input *input)
     if (input->metric != NULL) {
         strbuf_adds(&words, input->max ? " --maximize " : " --minimize ");
         shell_word_add(input->metric, " ", &words);
+    }
+    if (input->fidelity != NULL) {
+        strbuf_adds(&words, " --fidelity ");
+        shell_word_add(input->fidelity, " ", &words);
     }
     for (char *const *word = input->command; *word != NULL; word++) {
         strbuf_addc(&words, ' ');
@@ -581,11 +587,13 @@ const struct verb cli_init = {
             "  --run                  try the program, write the file and run it, or resume it;\n"
             "                         takes the options of `winnow run`\n"
             "  --trials N             number of trials (default 60, or a whole grid)\n"
+            "  --fidelity NAME        a range, such as epochs, whose low values make cheap trials\n"
             "  --timeout TIME         with --try: time limit of the first run\n"
             "  --from SWEEP           follow up on SWEEP; accepts --home, --connect and --key\n"
             "  --name NAME            name of the sweep (default: the program's, or SWEEP-2)\n",
     .example = "  winnow init python train.py --data digits\n"
                "  winnow init --run python train.py --lr 1e-4..1e-2 --seed 1,2,3\n"
+               "  winnow init --run --fidelity epochs python train.py --lr 0.01..1 --epochs 2..50\n"
                "  winnow init --try --minimize 'CV score' python train.py\n"
                "  winnow init -o lab.yaml ./train\n"
                "  winnow init --from last -o next.yaml\n",

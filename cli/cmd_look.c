@@ -21,6 +21,7 @@
 #include "cli/tables/matrix_report.h"
 #include "client/connection/sweep_list.h"
 #include "client/launch/launch.h"
+#include "client/reports/levels.h"
 #include "core/spec/spec_facts.h"
 #include "core/states.h"
 #include "core/step_tags.h"
@@ -527,7 +528,8 @@ static void warn_unless_modelled(const struct opts *opts, const json_t *trial)
 {
     if (json_object_get(trial, "expected") == NULL) {
         opt_warn_unused(opts, OPTS(OPT_EXPECTED),
-                        "here: it needs one objective without constraints, and enough "
+                        "here: it needs one objective without constraints or a "
+                        "fidelity, and enough "
                         "results that show noise; trials are ranked by their values");
     }
 }
@@ -617,7 +619,11 @@ static int best_found(const struct opts *opts, const json_t *args)
     const json_t *first = json_is_array(best) ? json_array_get(best, 0) : best;
     commands_adapt(opts, format, best);
     warn_unless_modelled(opts, first);
-    if (json_str(first, "cell") == NULL && json_object_get(first, "missed") != NULL) {
+    if (json_str(first, "cell") == NULL && trial_missed_fidelity(first) != NULL) {
+        output_say(NO_FULL_TRIAL, trial_missed_fidelity(first),
+                   json_num(first, "level"));
+    } else if (json_str(first, "cell") == NULL
+               && json_object_get(first, "missed") != NULL) {
         output_say(
             "no trial meets all constraints; this one has the smallest violation");
     }

@@ -170,6 +170,27 @@ static void add_budget_lines(const struct sweep_spec *spec,
     }
 }
 
+static void add_level_lines(const struct sweep_spec *spec, struct strbuf *out)
+{
+    AUTO_JSON json_t *levels = preview_levels(spec);
+    for (size_t i = 0; i < json_array_size(levels); i++) {
+        const json_t *level = json_array_get(levels, i);
+        long long trial = json_int(level, "from_trial");
+        char span[NUM_TEXT_SIZE];
+        strbuf_addf(out, "# fidelity: %s = %g%s", spec->fidelity.name,
+                    json_num(level, "value"), i == 0 ? " at first" : "");
+        if (trial > 0) {
+            strbuf_addf(out, " from trial %lld", trial);
+        }
+        if (i > 0 && spec->budget.time_ms > 0) {
+            num_format_duration_ms(json_int(level, "from_ms"), span);
+            strbuf_addf(out, "%s after %s at the latest", trial > 0 ? ", or" : "",
+                        span);
+        }
+        strbuf_addc(out, '\n');
+    }
+}
+
 static void add_command(const json_t *sample, struct strbuf *out)
 {
     const json_t *words = json_object_get(sample, "argv");
@@ -197,6 +218,7 @@ static void print_plan(const struct spec_file *file,
         add_size_line(spec, points, out);
         add_forbid_line(spec, out);
         add_budget_lines(spec, points, out);
+        add_level_lines(spec, out);
     }
     add_guess_line(spec, out);
     add_import_lines(file, spec, out);

@@ -327,6 +327,20 @@ static void add_events(const json_t *found, struct strbuf *out)
     }
 }
 
+static void add_level(const json_t *now, const char *subject, struct strbuf *out)
+{
+    const json_t *fidelity = json_object_get(json_object_get(now, "sweep"), "fidelity");
+    if (json_object_get(fidelity, "level") != NULL) {
+        double level = json_num(fidelity, "level");
+        add_label("fidelity", out);
+        strbuf_addf(out, "%s %s = %g of %g%s\n", subject,
+                    json_text(fidelity, "parameter"), level, json_num(fidelity, "full"),
+                    level < json_num(fidelity, "full")
+                        ? "; such trials only guide the search"
+                        : "");
+    }
+}
+
 /* ---- a trial ---- */
 
 static void add_value(const json_t *found, const json_t *now, struct strbuf *out)
@@ -402,6 +416,7 @@ static void add_trial(const json_t *found, struct strbuf *out)
     const json_t *lease =
         json_object_get(json_object_get(trial, "attempt"), "lease_left_ms");
     add_value(found, now, out);
+    add_level(now, "this trial has", out);
     if (json_object_get(trial, "queue_place") != NULL) {
         add_label("queue", out);
         strbuf_addf(out, "position %lld of %lld\n", json_int(trial, "queue_place"),
@@ -632,6 +647,7 @@ static void add_sweep(const json_t *found, struct strbuf *out)
         strbuf_addf(out, "revision %lld\n", json_int(sweep, "revision"));
     }
     add_budget(json_object_get(sweep, "budget"), out);
+    add_level(now, "the search is at", out);
     add_failures(json_object_get(sweep, "failures"), out);
     add_rate(sweep, out);
     add_findings(found, out);

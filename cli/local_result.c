@@ -3,6 +3,7 @@
 #include "cli/local_run.h"
 
 #include "base/json_reader.h"
+#include "base/times.h"
 #include "cli/cli.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
@@ -12,6 +13,7 @@
 #include "client/init/init.h"
 #include "client/launch/launch.h"
 #include "client/reports/live_warnings.h"
+#include "core/spec/next_command.h"
 #include "core/spec/spec_facts.h"
 #include "core/work_files.h"
 
@@ -44,6 +46,71 @@ static void say_failed_trials(const struct final_report *report)
     if (text.len > 0) {
         output_say("%s", strbuf_cstr(&text));
     }
+}
+
+/* Appends the last step at which the trial has reported the objective. */
+static void add_last_step(const struct final_report *report,
+                          const json_t *trial,
+                          struct strbuf *out)
+{
+    AUTO_JSON json_t *metrics = NULL;
+    IGNORE_ERR(look_ask(report->look, "metrics", "run", json_text(trial, "run_id"),
+                        &metrics, NULL),
+               "then only its time is known");
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *metric = json_array_get(metrics, i);
+        if (strcmp(json_text(metric, "key"), json_text(report->sweep, "metric")) == 0) {
+            strbuf_addf(out, " and reached step %lld", json_int(metric, "step"));
+        }
+    }
+}
+
+/* Describes the first cancelled trial, which has run longest. */
+static void say_out_of_time(const struct final_report *report)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+    AUTO_JSON json_t *args =
+        json_pack("{sssssi}", "sweep", json_text(report->sweep, "id"), "state",
+                  "cancelled", "limit", 1);
+    AUTO_JSON json_t *trials = NULL;
+    IGNORE_ERR(look_query(report->look, "trials", args, &trials, NULL),
+               "then it is not described");
+    const json_t *trial = json_array_get(trials, 0);
+    if (json_int(trial, "start_time") > 0) {
+        char span[NUM_TEXT_SIZE];
+        times_format_span(json_int(trial, "end_time") - json_int(trial, "start_time"),
+                          span);
+        strbuf_addf(&text, "; trial %lld ran for %s", json_int(trial, "number"), span);
+        add_last_step(report, trial, &text);
+    }
+    output_say("budget.time ran out before any trial had a result%s",
+               strbuf_cstr(&text));
+    final_report_say_more_time(report);
+}
+
+/* Returns whether the time budget has ended before any result. */
+static bool
+say_missing_results(const struct final_report *report, bool has_best, bool is_of_optuna)
+{
+    const json_t *sweep = report->sweep;
+    const char *state = json_text(sweep, "state");
+    AUTO_JSON json_t *result = NULL;
+    if (!has_best && strcmp(state, "failed") == 0
+        && look_ask(report->look, "outputs", "sweep", json_text(sweep, "id"), &result,
+                    NULL)
+               == ERR_OK) {
+        output_say("%s", json_text(result, "reason"));
+    } else if (strcmp(state, "paused") != 0) { /* say_state has given the error */
+        say_failed_trials(report);
+    }
+    bool is_out_of_time = !is_of_optuna && final_report_ran_out_of_time(sweep)
+                          && sweep_text_has_program(json_text(sweep, "text"));
+    if (is_out_of_time) {
+        say_out_of_time(report);
+    } else if (!has_best && result == NULL && !is_of_optuna) {
+        output_say("no trial has a value yet");
+    }
+    return is_out_of_time;
 }
 
 /* Prints the sweep's state on one line, unless it is finished or running. */
@@ -209,20 +276,11 @@ int local_run_result_without(const struct where *where,
     add_allocation(&ending, &out);
     add_table(&ending, has_seeds, &out);
     say_state(where, sweep, state);
-    AUTO_JSON json_t *result = NULL;
-    if (!found && strcmp(state, "failed") == 0
-        && look_ask(look, "outputs", "sweep", sweep_id, &result, NULL) == ERR_OK) {
-        output_say("%s", json_text(result, "reason"));
-    } else if (strcmp(state, "paused") != 0) { /* say_state has given the error */
-        say_failed_trials(&ending);
-    }
     /* An Optuna script decides how its study continues, and may run many sweeps. */
     bool is_of_optuna = strstr(json_text(sweep, "text"), OPTUNA_RUNNER) != NULL;
-    if (!found && result == NULL && !is_of_optuna) {
-        output_say("no trial has a value yet");
-    }
+    bool is_out_of_time = say_missing_results(&ending, found, is_of_optuna);
     int status = print_result(&out, to_stdout);
-    status = final_report_warn(&ending) ? 1 : status;
+    status = final_report_warn(&ending) || is_out_of_time ? 1 : status;
     repeat_guesses(str_from(json_text(ending.sweep, "text")), &next);
     if (!quiet && !is_of_optuna) {
         final_report_next(&ending, &next);

@@ -101,10 +101,10 @@ void value_list_add(value_list *list, const struct result_value *value)
 
 const char *run_outcome_name(enum run_outcome outcome)
 {
-    static const char *const names[OUTCOME_NR] = { "result",     "unfinished",
-                                                   "failed",     "cancelled",
-                                                   "pruned",     "excluded",
-                                                   "infeasible", "no_value" };
+    static const char *const names[OUTCOME_NR] = {
+        "result",   "unfinished", "failed",         "cancelled", "pruned",
+        "excluded", "infeasible", "lower_fidelity", "no_value"
+    };
     return names[outcome];
 }
 

@@ -43,7 +43,9 @@ static void print_legend(const struct plot *plot, const struct contour_plot *c)
     } else if (c->best == SIZE_MAX) {
         plot_caption(plot, INK_FAINT, "no finished %s has both parameters%s",
                      trials->subject.noun,
-                     trials->missed != NULL ? " and meets all constraints" : "");
+                     trials->lower_fidelity != NULL ? " and the full fidelity"
+                     : trials->missed != NULL       ? " and meets all constraints"
+                                                    : "");
     } else {
         plot_caption(plot, INK_FAINT, "worse %s better  * best, %.6g at %s",
                      strbuf_cstr(&shades), number_at(trials->value, c->best),
@@ -51,7 +53,8 @@ static void print_legend(const struct plot *plot, const struct contour_plot *c)
     }
     plot_caption(plot, INK_FAINT, "blank: no result nearby");
     if (c->missed) {
-        plot_caption(plot, INK_FAINT, "! violates a constraint");
+        plot_caption(plot, INK_FAINT, "! %s",
+                     text_or(trials->lower_fidelity, "violates a constraint"));
     }
 }
 

@@ -35,7 +35,10 @@ static void say_best(const struct plot *plot,
     }
     if (isnan(h->last_best)) {
         plot_caption(plot, glyph.ink, "%s%s: no finished %s among %lld%s", lead, name,
-                     noun, trials, h->missed ? " meets all constraints" : "");
+                     noun, trials,
+                     !h->missed                         ? ""
+                     : h->trials.lower_fidelity != NULL ? " has the full fidelity"
+                                                        : " meets all constraints");
         return;
     }
     AUTO_FREE char *what =

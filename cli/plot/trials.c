@@ -108,7 +108,10 @@ void plot_legend(const struct plot *plot,
     strbuf_adds(&text, "o finished");
     strbuf_adds(&text, open > 0 ? "  . pruned or running" : "");
     strbuf_adds(&text, forecasts ? " (forecast)" : "");
-    strbuf_adds(&text, missed ? "  ! violates a constraint" : "");
+    if (missed) {
+        strbuf_addf(&text, "  ! %s",
+                    text_or(trials->lower_fidelity, "violates a constraint"));
+    }
     strbuf_adds(&text, failed > 0 ? "  x failed" : "");
     strbuf_adds(&text, above ? trials->maximize ? "  ^ higher" : "  ^ worse" : "");
     strbuf_adds(&text, below ? trials->maximize ? "  v worse" : "  v lower" : "");

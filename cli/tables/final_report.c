@@ -2,12 +2,14 @@
 /* final_report.c – builds the final report. It must not delay the end of a run, so
  * expensive queries are skipped. */
 #include "cli/tables/tables.h"
+#include "client/reports/levels.h"
 #include "core/spec/sweep_spec.h"
 
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "coordinator/engine/engine.h"
 #include "core/cause.h"
+#include "core/states.h"
 #include "core/work_files.h"
 
 #define LINE_BYTES ((size_t)64 * 1024)
@@ -236,7 +238,10 @@ enum err_code final_report_best(const struct final_report *report,
     if (first == NULL) {
         return code == ERR_NOTFOUND ? ERR_OK : code;
     }
-    if (json_object_get(first, "missed") != NULL) {
+    if (trial_missed_fidelity(first) != NULL) {
+        strbuf_addf(out, NO_FULL_TRIAL "\n", trial_missed_fidelity(first),
+                    json_num(first, "level"));
+    } else if (json_object_get(first, "missed") != NULL) {
         strbuf_adds(out, "no trial meets all constraints; ");
     } else if (lacks_objective(report->sweep)) {
         add_finished(report, first, out);
@@ -249,10 +254,11 @@ enum err_code final_report_best(const struct final_report *report,
     strbuf_addf(out, "best trial %lld: ", (long long)json_int(first, "number"));
     output_cell(json_object_get(first, "value"), out);
     strbuf_addc(out, '\n');
-    if (json_array_size(best) == 1) {
+    const json_t *second = json_array_get(best, 1);
+    if (second == NULL || !trials_have_same_level(first, second)) {
         add_params(first, out);
     } else {
-        code = add_both(report, first, json_array_get(best, 1), out, err);
+        code = add_both(report, first, second, out, err);
     }
     add_importance(report->importance, out);
     return code;
@@ -521,6 +527,28 @@ void final_report_name(const struct final_report *report, struct strbuf *out)
     } else {
         strbuf_add_str(out, str_sub(str_from(id), 0, ID_DIGITS));
     }
+}
+
+bool final_report_ran_out_of_time(const json_t *sweep)
+{
+    const json_t *counts = json_object_get(sweep, "trials");
+    return sweep_end_of_text(json_text(sweep, "cause")) == SWEEP_END_TIME
+           && strcmp(json_text(sweep, "state"), "finished") == 0
+           && json_int(counts, "finished") + json_int(counts, "pruned") == 0;
+}
+
+void final_report_say_more_time(const struct final_report *report)
+{
+    AUTO_STRBUF struct strbuf args = STRBUF_INIT(LINE_BYTES);
+    final_report_name(report, &args);
+    where_add_options(report->where, &args);
+    if (json_int(json_object_get(report->sweep, "trials"), "cancelled") > 0) {
+        output_say("to run the cancelled trials to their end: winnow retry %s --state "
+                   "cancelled && winnow resume %s",
+                   strbuf_cstr(&args), strbuf_cstr(&args));
+    }
+    output_say(
+        "to search longer, raise budget.time in the sweep file and run it again");
 }
 
 void final_report_files(const struct final_report *report, struct strbuf *out)

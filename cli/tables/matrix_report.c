@@ -7,6 +7,7 @@
 #include "cli/io/option_readers.h"
 #include "cli/tables/table_text.h"
 #include "client/connection/sweep_list.h"
+#include "client/reports/levels.h"
 #include "coordinator/engine/engine.h"
 #include "core/project_tags.h"
 #include "core/work_files.h"
@@ -138,9 +139,13 @@ static void push_best(const json_t *cell, json_t *best, json_t *rows)
 {
     AUTO_JSON json_t *trials =
         json_is_array(best) ? json_incref(best) : json_pack("[O*]", best);
-    if (json_array_size(trials) == 0) {
+    const json_t *first = json_array_get(trials, 0);
+    if (first == NULL) {
         output_say("%s has no best trial", json_text(cell, "name"));
-    } else if (json_object_get(json_array_get(trials, 0), "missed") != NULL) {
+    } else if (trial_missed_fidelity(first) != NULL) {
+        output_say("%s: " NO_FULL_TRIAL, json_text(cell, "name"),
+                   trial_missed_fidelity(first), json_num(first, "level"));
+    } else if (json_object_get(first, "missed") != NULL) {
         output_say("no trial of %s meets all constraints", json_text(cell, "name"));
     }
     sweep_list_add_rows(cell, trials, rows);
@@ -289,7 +294,10 @@ static bool add_problem(struct look *look, const json_t *cell, json_t *notes)
     bool is_finished = strcmp(state, "finished") == 0;
     bool has_result = count_of(cell, "finished") + count_of(cell, "pruned") > 0;
     if (is_finished) {
-        strbuf_adds(&text, has_result ? "" : "no result");
+        strbuf_adds(&text, has_result ? ""
+                           : final_report_ran_out_of_time(cell)
+                               ? "no result within budget.time"
+                               : "no result");
     } else if (strcmp(state, "running") != 0) {
         strbuf_addf(&text, "%s: %s", state,
                     text_or(json_str(cell, "cause"), "no cause given"));
@@ -323,6 +331,7 @@ bool matrix_report_warn(const struct final_report *report,
     AUTO_JSON json_t *warnings = json_object();
     AUTO_JSON json_t *problems = json_object();
     bool is_complete = json_array_size(cells) > 0;
+    bool needs_time = false;
     for (size_t i = 0; i < json_array_size(cells); i++) {
         const json_t *cell = json_array_get(cells, i);
         if (only != NULL && !json_flag(only, json_text(cell, "id"))) {
@@ -334,10 +343,14 @@ bool matrix_report_warn(const struct final_report *report,
             add_findings(report->look, cell, args, warnings);
         }
         is_complete &= add_problem(report->look, cell, problems);
+        needs_time |= final_report_ran_out_of_time(cell);
     }
     json_object_del(warnings, WARNING_CODE_CHANGE); /* the table has that note */
     print_notes(warnings, printed, SIZE_MAX);
     print_notes(problems, NULL, PROBLEMS_MAX);
+    if (needs_time) {
+        final_report_say_more_time(report);
+    }
     say_next(report);
     return is_complete;
 }

@@ -69,6 +69,10 @@ void final_report_notes(const json_t *findings, size_t width, struct strbuf *out
 void final_report_files(const struct final_report *report, struct strbuf *out);
 /* Appends "3 of 9 trials failed: exit status 1: KeyError: 'momentum'", if any did. */
 void final_report_failures(struct look *look, const json_t *sweep, struct strbuf *out);
+/* Whether `budget.time` has ended the sweep before any trial had a result. */
+bool final_report_ran_out_of_time(const json_t *sweep);
+/* Prints on stderr how to continue the trials that the time budget has cancelled. */
+void final_report_say_more_time(const struct final_report *report);
 /* Warns on stderr if files of the best trial are missing, or if the sweep's `model` was
  * not registered. Returns whether its registration was denied. */
 bool final_report_warn(const struct final_report *report);

@@ -144,6 +144,7 @@ static void read_file(struct top_fetch *fetch, struct top_update *out)
         stored_budget_of(json_text(newest, "text"), rules);
     out->total = budget.trials;
     out->budget_ms = budget.time_ms;
+    out->has_fidelity = budget.has_fidelity;
     out->has_total = true;
     fetch->has_total = true;
 }

@@ -76,10 +76,11 @@ struct top_update {
     bool has_total;
     uint64_t total;    /* trials that the sweep will try; 0: not known */
     int64_t budget_ms; /* `budget.time`; 0: none */
-    json_t *trial;     /* the open one */
-    json_t *points;    /* new points of its curve */
-    json_t *log;       /* a new chunk of its log */
-    char *message;     /* the result of the action */
+    bool has_fidelity;
+    json_t *trial;  /* the open one */
+    json_t *points; /* new points of its curve */
+    json_t *log;    /* a new chunk of its log */
+    char *message;  /* the result of the action */
     bool message_is_error;
 };
 void top_update_fini(struct top_update *update);
@@ -177,6 +178,7 @@ struct top_model {
     struct trend trend;
     uint64_t total;
     int64_t budget_ms;
+    bool has_fidelity;
     /* the table of trials: pages follow each other by tokens */
     char *filter, *order; /* NULL: none, and as `sort` says */
     char *filter_before, *order_before;

@@ -647,6 +647,8 @@ void top_model_take(struct top_model *model, struct top_update *update)
     }
     model->total = update->has_total ? update->total : model->total;
     model->budget_ms = update->has_total ? update->budget_ms : model->budget_ms;
+    model->has_fidelity =
+        update->has_total ? update->has_fidelity : model->has_fidelity;
     if (update->rejected) {
         take_rejection(model, update->error.msg);
     } else if (update->page != NULL && !model->force) {

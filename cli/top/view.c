@@ -174,7 +174,7 @@ static void add_pace(const struct top_model *model,
     strbuf_addf(out, rate < 10 ? ", %.1f a minute" : ", %.0f a minute", rate);
     int64_t left_ms = pace_left_ms(rate, done, failed, model->total);
     left_ms = pace_within_budget(&model->trend.pace, now_ms, left_ms, model->budget_ms);
-    if (left_ms > 0) {
+    if (left_ms > 0 && !model->has_fidelity) {
         strbuf_add_str(out, STR_LIT(", "));
         strbuf_add(out, text, times_format_span(left_ms / 1000 * 1000, text));
         strbuf_add_str(out, STR_LIT(" left"));

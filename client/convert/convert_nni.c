@@ -243,11 +243,32 @@ static void add_command(struct nni *n)
     }
 }
 
+/* Hyperband and BOHB pass a parameter that is not in the search space. */
+static void add_trial_budget(struct nni *n, const struct yaml_node *args, bool is_bohb)
+{
+    const char *low = node_text(node_get(args, "min_budget"), "1");
+    const char *high =
+        node_text(node_get(args, is_bohb ? "max_budget" : "R"), is_bohb ? "3" : "60");
+    bool is_float = strchr(low, '.') != NULL || strchr(high, '.') != NULL;
+    const char *param =
+        conversion_add_param(n->c, "TRIAL_BUDGET",
+                             draft_keep(n->draft, "{%s: [%s, %s], fidelity: true}",
+                                        is_float ? "float" : "int", low, high));
+    vec_push(
+        &n->arguments,
+        conversion_quote(n->c, draft_keep(n->draft, "--TRIAL_BUDGET={%s}", param)));
+}
+
 static void add_tuner(struct nni *n)
 {
-    const struct yaml_node *tuner = node_get(n->config, "tuner");
-    const char *name = node_text(node_get(tuner, "name"),
-                                 node_text(node_get(tuner, "builtinTunerName"), "TPE"));
+    const struct yaml_node *advisor = node_get(n->config, "advisor");
+    const struct yaml_node *tuner =
+        advisor != NULL ? advisor : node_get(n->config, "tuner");
+    const char *name = node_text(
+        node_get(tuner, "name"),
+        advisor != NULL ? node_text(node_get(tuner, "builtinAdvisorName"), "")
+                        : node_text(node_get(tuner, "builtinTunerName"), "TPE"));
+    bool is_bohb = strcasecmp(name, "BOHB") == 0;
     const char *mode =
         node_text(node_get(node_get(tuner, "classArgs"), "optimize_mode"), NULL);
     conversion_add_objective(n->c, NULL,
@@ -258,8 +279,10 @@ static void add_tuner(struct nni *n)
     if (n->c->grid || strcasecmp(name, "Random") == 0) {
         draft_add_key(n->draft, "search",
                       n->c->grid ? "{sampler: grid}" : "{sampler: random}", "");
+    } else if (is_bohb || strcasecmp(name, "Hyperband") == 0) {
+        add_trial_budget(n, node_get(tuner, "classArgs"), is_bohb);
     } else if (strcasecmp(name, "TPE") != 0) {
-        conversion_warn(n->c, "tuner",
+        conversion_warn(n->c, advisor != NULL ? "advisor" : "tuner",
                         "not supported; the `auto` sampler is used instead");
     }
     const struct yaml_node *assessor = node_get(n->config, "assessor");
@@ -390,10 +413,6 @@ void convert_nni(struct conversion *c,
     add_command(&n);
     add_limits(&n);
     warn_of_devices(&n);
-    if (node_get(config, "advisor") != NULL) {
-        conversion_warn(c, "advisor",
-                        "not supported; the `auto` sampler is used instead");
-    }
     vec_push(&c->draft.objective_notes,
              "The program must print the metric. winnow does not receive values passed "
              "to nni.report_final_result.");

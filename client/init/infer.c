@@ -381,7 +381,8 @@ static const char *budget_text(struct inference *init)
 static void draft_search(struct inference *init, bool has_curve)
 {
     struct draft *draft = &init->draft;
-    bool has_only_lists = init->result->has_ranges && !init->needs_sampler;
+    bool has_only_lists = init->result->has_ranges && !init->needs_sampler
+                          && init->input.fidelity == NULL;
     size_t tuned = 0;
     for (size_t i = 0; i < draft->space.len; i++) {
         const struct draft_row *row = &draft->space.ptr[i];
@@ -404,10 +405,42 @@ static void draft_search(struct inference *init, bool has_curve)
         json_pushf(init->result->notes, "Every combination runs to its end (a grid).");
         return;
     }
-    if (has_curve) {
+    if (has_curve && init->input.fidelity == NULL) {
         draft_add_key(draft, "stop", "{pruner: auto}", "stops poor trials early");
     }
     draft_add_key(draft, "budget", budget_text(init), "");
+}
+
+/* The range loses its guess, which would keep trial 0 from being compared. */
+static enum err_code mark_fidelity(struct inference *init, struct err *err)
+{
+    AUTO_STRBUF struct strbuf ranges = STRBUF_INIT(YAML_BYTES_MAX);
+    AUTO_FREE char *name =
+        mem_strdup(init->input.fidelity + strspn(init->input.fidelity, "-"));
+    for (char *dash = name; (dash = strchr(dash, '-')) != NULL;) {
+        *dash = '_';
+    }
+    for (size_t i = 0; i < init->draft.space.len; i++) {
+        struct draft_row *row = &init->draft.space.ptr[i];
+        struct pattern_match range;
+        if (!find("^\\{(?:int|float): .*?(?=, guess: |\\}$)", str_from(row->value),
+                  &range)) {
+            continue;
+        }
+        if (strcmp(row->name, name) == 0
+            || strcmp(row->name, init->input.fidelity) == 0) {
+            row->value =
+                draft_keep(&init->draft, "%.*s, fidelity: true}", STR_ARG(range.whole));
+            row->note = "low at first; only trials at the upper bound can be the best";
+            return ERR_OK;
+        }
+        strbuf_addf(&ranges, "%s%s", ranges.len > 0 ? ", " : "", row->name);
+    }
+    return err_set(err, ERR_USAGE,
+                   "init: --fidelity %s is not a searched range (ranges: %s); give it "
+                   "one in the command, such as 2..50",
+                   init->input.fidelity,
+                   ranges.len > 0 ? strbuf_cstr(&ranges) : "none");
 }
 
 static void draft_rest(struct inference *init)
@@ -515,7 +548,8 @@ static enum err_code draft_file(struct inference *init, struct err *err)
     command_ranges_find(init, mlproject != NULL);
     enum err_code code = mlproject != NULL ? draft_mlproject(init, mlproject, err)
                                            : draft_here(init, err);
-    if (code != ERR_OK || check_searched(init, err) != ERR_OK) {
+    if (code != ERR_OK || check_searched(init, err) != ERR_OK
+        || (init->input.fidelity != NULL && mark_fidelity(init, err) != ERR_OK)) {
         return err->code;
     }
     draft_rest(init);

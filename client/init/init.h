@@ -320,7 +320,8 @@ struct infer_input {
     const char *name;   /* of the sweep; may be NULL */
     const char *metric; /* the objective; may be NULL */
     bool has_goal, max;
-    const char *read; /* may be NULL */
+    const char *read;     /* may be NULL */
+    const char *fidelity; /* the name of a parameter; may be NULL */
     json_t
         *settings; /* by flag: whether it is searched, or its range as typed; or NULL */
     enum isolation isolation;

@@ -169,6 +169,8 @@ enum err_code preview_samples(const char *imports,
 
 /* {params, drawn}, where `drawn` names the parameters without a guess. */
 json_t *preview_guess(const struct sweep_spec *spec);
+/* The schedule of the fidelity, [{value, from_trial?, from_ms?}]; empty without one. */
+json_t *preview_levels(const struct sweep_spec *spec);
 
 /* The package that agents would receive: {files, bytes} or {problem}. Empty if the
  * project is not packaged or not on this machine. */

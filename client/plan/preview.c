@@ -9,6 +9,7 @@
 #include "client/project/project.h"
 #include "coordinator/engine/schedule/suggest.h"
 #include "core/spec/command.h"
+#include "core/spec/fidelity.h"
 #include "core/spec/guess.h"
 #include "core/spec/point.h"
 #include "core/spec/spec_seeds.h"
@@ -107,6 +108,9 @@ static struct suggest_answer first_points(const struct sweep_spec *spec,
                               .count = count,
                               .open = spec->sampler->learns ? open : NULL,
                               .open_len = spec->sampler->learns ? given->len : 0 };
+    if (spec->fidelity.name != NULL) {
+        ask.progress = (struct budget_progress){ .slots = count, .begun = ask.first };
+    }
     struct suggest_answer answer;
     suggest_find(&known, &ask, &answer);
     history_fini(&history);
@@ -183,7 +187,8 @@ json_t *preview_guess(const struct sweep_spec *spec)
         json_put(guess, "params", params);
     }
     for (size_t i = 0; i < space->len; i++) {
-        if (!space->params[i].has_guess && !isnan(spec->guess[i])) {
+        if (!space->params[i].has_guess && !space->params[i].is_fidelity
+            && !isnan(spec->guess[i])) {
             json_push(drawn, json_string(space->params[i].name));
         }
     }
@@ -239,6 +244,42 @@ uint64_t preview_count_trials(const struct sweep_spec *spec, struct point_count 
     return fewer ? points.len : trials;
 }
 
+/* By bisection, because the level never falls. */
+static uint32_t trials_below(uint32_t level, uint32_t trials)
+{
+    uint32_t low = 0;
+    for (uint32_t high = trials; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        bool is_below = fidelity_level_by_trials(middle, trials) < level;
+        low = is_below ? middle + 1 : low;
+        high = is_below ? high : middle;
+    }
+    return low;
+}
+
+json_t *preview_levels(const struct sweep_spec *spec)
+{
+    json_t *levels = json_array();
+    int32_t i = fidelity_find(spec->space);
+    double previous = 0;
+    for (uint32_t k = 0; spec->fidelity.name != NULL && k < FIDELITY_LEVELS; k++) {
+        double value = fidelity_value(spec->space, (size_t)i, k);
+        uint32_t first = trials_below(k, spec->budget.trials);
+        bool is_skipped = spec->budget.trials > 0
+                          && first == trials_below(k + 1, spec->budget.trials);
+        if (value != previous && !is_skipped) {
+            json_t *level = json_pack("{sf}", "value", value);
+            add_count(level, "from_trial", first);
+            add_count(
+                level, "from_ms",
+                (uint64_t)(fidelity_time_share(k) * (double)spec->budget.time_ms));
+            json_push(levels, level);
+            previous = value;
+        }
+    }
+    return levels;
+}
+
 json_t *
 preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *project)
 {
@@ -261,6 +302,9 @@ preview_json(const struct sweep_spec *spec, json_t *samples, const json_t *proje
     add_count(plan, "parallel", spec->run.parallel);
     json_put_str(plan, "file", strbuf_cstr(&text));
     json_put(plan, "rungs", plan_rungs(spec));
+    if (spec->fidelity.name != NULL) {
+        json_put(plan, "levels", preview_levels(spec));
+    }
     json_put(plan, "project", json_deep_copy(project));
     json_put(plan, "samples", samples);
     if (spec->guess != NULL) {

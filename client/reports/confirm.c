@@ -7,6 +7,7 @@
 
 #include "base/json_reader.h"
 #include "client/points/points.h"
+#include "client/reports/levels.h"
 #include "core/spec/results.h"
 
 #define POLL_MS 300
@@ -207,7 +208,8 @@ static size_t add_trials(
         while (numbers[at] != numbers[len]) {
             at++;
         }
-        len += at == len && strcmp(json_text(trial, "state"), "finished") == 0;
+        len += at == len && strcmp(json_text(trial, "state"), "finished") == 0
+               && trials_have_same_level(trial, json_array_get(trials, 0));
     }
     return len;
 }
@@ -285,6 +287,10 @@ enum err_code confirm_add_guess(const struct where *where,
             confirm->guess == NULL
                 ? "the sweep has no trial of a guess"
                 : "the trial of the guess did not finish, so it cannot be repeated");
+    }
+    if (strcmp(json_text(confirm->guess, "outcome"), "lower_fidelity") == 0) {
+        return err_set(err, ERR_STATE,
+                       "the guess ran at a lower fidelity; leave out --guess");
     }
     uint32_t guess = (uint32_t)json_int(confirm->guess, "trial");
     size_t len = add_trials(best, RUNS_MAX, numbers, steer->confirm.trials_len,

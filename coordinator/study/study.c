@@ -361,6 +361,11 @@ static void on_info(const struct study_session *study, struct strbuf *answers)
         strbuf_addf(answers, ",\"gpus\":%g",
                     (double)gpu_amount(need->gpus, need->gpu_share) / GPU_PARTS);
     }
+    if (spec->fidelity.name != NULL) {
+        strbuf_adds(answers, ",\"fidelity\":{\"parameter\":");
+        json_emit_str(str_from(spec->fidelity.name), answers);
+        strbuf_addf(answers, ",\"full\":%.15g}", spec->fidelity.full);
+    }
     if (summary.infeasible) {
         strbuf_addf(answers, ",\"closest\":%" PRIu32, summary.best_trial);
     }

@@ -64,8 +64,9 @@ static void describe(struct figure *figure, const struct contour_plot *c)
                     noun, c->inactive == 1 ? "" : "s");
     }
     if (c->unknown > 0) {
-        figure_note(figure, "The colours ignore %zu infeasible or pruned %s%s.",
-                    c->unknown, noun, c->unknown == 1 ? "" : "s");
+        figure_note(figure, "The colours ignore %zu %s or pruned %s%s.", c->unknown,
+                    c->trials->lower_fidelity != NULL ? "lower-fidelity" : "infeasible",
+                    noun, c->unknown == 1 ? "" : "s");
     }
 }
 

@@ -36,6 +36,7 @@ struct plot_trials {
     const json_t *number, *state, *value;   /* arrays */
     const json_t *forecast, *missed, *name; /* arrays, or NULL */
     size_t best;                            /* SIZE_MAX: none */
+    const char *lower_fidelity; /* "epochs < 50" if `missed` means that; else NULL */
     bool maximize;
     bool goal_unknown; /* no trial may be called the best */
 };

@@ -26,6 +26,7 @@ void trials_read(struct plot_trials *trials)
     trials->value = json_object_get(trials->json, "value");
     trials->forecast = json_object_get(trials->json, "forecast");
     trials->missed = json_object_get(trials->json, "missed");
+    trials->lower_fidelity = json_str(trials->json, "missed_label");
     trials->name = json_object_get(trials->json, "name");
     trials->goal_unknown =
         strcmp(json_text(trials->json, "goal_source"), "unknown") == 0;
@@ -214,7 +215,8 @@ void describe_trials(struct figure *figure,
     const char **labels = figure->marker_labels;
     labels[MARKER_FINISHED] = "finished";
     labels[MARKER_STOPPED] = stopped_label(figure, trials);
-    labels[MARKER_INFEASIBLE] = "infeasible";
+    labels[MARKER_INFEASIBLE] =
+        figure_text(figure, "%s", text_or(trials->lower_fidelity, "infeasible"));
     labels[MARKER_FAILED] = "failed";
     labels[MARKER_ABOVE] = "above the axis";
     labels[MARKER_BELOW] = "below the axis";

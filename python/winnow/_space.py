@@ -23,22 +23,23 @@ _WORDS = {"None": "null", "True": "true", "False": "false", "inf": "'Infinity'",
           "-inf": "'-Infinity'"}
 
 
-def log(low: float, high: float, *, when: str | None = None, guess: float | None = None) -> Param:
+def log(low: float, high: float, *, when: str | None = None, guess: float | None = None,
+        fidelity: bool = False) -> Param:
     """A log-uniform parameter with positive bounds. It is an integer if both bounds are."""
-    return _numeric(builtin_value(low), builtin_value(high), None, when, "log", guess)
+    return _numeric(builtin_value(low), builtin_value(high), None, when, "log", guess, fidelity)
 
 
 def uniform(low: float, high: float, *, step: float | None = None,
-            when: str | None = None, guess: float | None = None) -> Param:
+            when: str | None = None, guess: float | None = None, fidelity: bool = False) -> Param:
     """A uniform float parameter. `when` makes it conditional on other parameters, as in
-    "opt == sgd". The first trial uses `guess`."""
-    return _numeric(float(low), float(high), step, when, None, guess)
+    "opt == sgd". The first trial uses `guess`. A `fidelity` starts low, for cheap trials."""
+    return _numeric(float(low), float(high), step, when, None, guess, fidelity)
 
 
 def integers(low: int, high: int, *, step: int | None = None, when: str | None = None,
-             guess: int | None = None) -> Param:
+             guess: int | None = None, fidelity: bool = False) -> Param:
     """An integer parameter from low to high, inclusive."""
-    return _numeric(*integer_bounds(low, high), step, when, None, guess)
+    return _numeric(*integer_bounds(low, high), step, when, None, guess, fidelity)
 
 
 def integer_bounds(low: float, high: float) -> tuple[int, int]:
@@ -49,9 +50,10 @@ def integer_bounds(low: float, high: float) -> tuple[int, int]:
 
 
 def _numeric(low: float, high: float, step: float | None, when: str | None,
-             scale: str | None, guess: float | None) -> Param:
+             scale: str | None, guess: float | None, fidelity: bool) -> Param:
     kind = "int" if isinstance(low, int) and isinstance(high, int) else "float"
-    param: Param = {kind: [low, high], "step": step, "scale": scale, "when": when, "guess": guess}
+    param: Param = {kind: [low, high], "step": step, "scale": scale, "when": when, "guess": guess,
+                    "fidelity": fidelity or None}
     return {key: value for key, value in param.items() if value is not None}
 
 

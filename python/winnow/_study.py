@@ -445,7 +445,10 @@ class Study:
         rows = self._all_rows()
         finished = [row for row in rows if row["state"] == "finished"]
         if finished:
-            message = f"no trial meets the constraints, although {len(finished)} finished"
+            fidelity = self._info.get("fidelity")
+            goal = (f"has {fidelity['parameter']} = {fidelity['full']}" if fidelity
+                    else "meets the constraints")
+            message = f"no trial {goal}, although {len(finished)} finished"
             closest = None if self._closed else self._request({"info": True}).get("closest")
             for row in finished:
                 if row["number"] == closest:

@@ -36,7 +36,8 @@ struct stored_budget stored_budget_of(const char *text, uint32_t rules)
     if (spec == NULL) {
         return (struct stored_budget){ .trials = 0 };
     }
-    return (struct stored_budget){ sweep_spec_trials(spec), spec->budget.time_ms };
+    return (struct stored_budget){ sweep_spec_trials(spec), spec->budget.time_ms,
+                                   spec->fidelity.name != NULL };
 }
 
 static struct stored_budget read_budget(const struct subject *subject)
@@ -70,7 +71,7 @@ void summary_put_budget(struct subject *subject, json_t *summary)
     }
     json_put_i64(summary, "total", (int64_t)budget.trials);
     if (strcmp(json_text(summary, "state"), "running") != 0
-        || json_flag(summary, "interrupted")) {
+        || json_flag(summary, "interrupted") || budget.has_fidelity) {
         return;
     }
     const json_t *counts = json_object_get(summary, "trials");

@@ -6,8 +6,9 @@
 #include "store/query/subject.h"
 
 struct stored_budget {
-    uint64_t trials; /* as sweep_spec_trials; 0: no limit, or unknown */
-    int64_t time_ms; /* 0: no limit */
+    uint64_t trials;   /* as sweep_spec_trials; 0: no limit, or unknown */
+    int64_t time_ms;   /* 0: no limit */
+    bool has_fidelity; /* later trials take longer, so the pace predicts nothing */
 };
 
 /* `rules`: those that the sweep began with. */

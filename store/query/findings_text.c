@@ -269,6 +269,7 @@ static void print_guess(const json_t *findings, const json_t *guess, struct strb
                        "confirm --guess)" },
         { "front", "is on the Pareto front" },
         { "infeasible", "violates a constraint" },
+        { "lower_fidelity", "ran at a lower fidelity, so it is not compared" },
         { "pruned", "was stopped early" },
         { "failed", "failed" },
         { "diverged", "diverged" },

@@ -119,6 +119,11 @@ void pareto_flags_put_columns(const struct trial_ranking *ranking,
     }
     uint8_t *AUTO_FREE flags = pareto_flags_of(ranking, columns);
     put_column("missed", columns, keep, flags, FLAG_MISSED, result);
+    const struct fidelity *fidelity = &ranking->spec->fidelity;
+    if (fidelity->name != NULL) {
+        json_put(result, "missed_label",
+                 json_sprintf("%s < %g", fidelity->name, fidelity->full));
+    }
     if (ranking->spec->more_len > 0) {
         put_column("front", columns, keep, flags, FLAG_PARETO, result);
     }

@@ -518,7 +518,8 @@ static const char *judge_guess(const struct inquiry *inquiry, size_t at, json_t 
     json_put_f64(guess, "value", inquiry->values[at]);
     if (inquiry->ranking->spec != NULL
         && (inquiry->results[at] == NULL || inquiry->results[at]->missed != 0.0)) {
-        return "infeasible";
+        return inquiry->ranking->spec->fidelity.name != NULL ? "lower_fidelity"
+                                                             : "infeasible";
     }
     if (several || row == inquiry->best[0]) {
         return several ? compare_on_pareto(inquiry, at, guess) : "best";

@@ -320,7 +320,12 @@ static char *explain_no_result(struct store_reader *reader, uint64_t sweep)
     AUTO_TRIAL_RANKING struct trial_ranking ranking;
     if (trial_ranking_read(&reader->db, sweep, &ranking) && ranking.trials.len > 0
         && ranking.trials.ptr[0].missed > 0.0) {
-        return mem_strdup("no trial has a result that meets the sweep's constraints");
+        const struct fidelity *fidelity = &ranking.spec->fidelity;
+        return fidelity->name != NULL
+                   ? mem_printf("no trial has finished with %s = %g", fidelity->name,
+                                fidelity->full)
+                   : mem_strdup(
+                       "no trial has a result that meets the sweep's constraints");
     }
     AUTO_STMT struct stmt row = { .raw = NULL };
     open_stmt(&row, &reader->db, cause_sql);

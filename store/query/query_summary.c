@@ -121,8 +121,8 @@ static void put_version(const struct columns *columns, json_t *result)
 /* These describe the sweep's objective, not the chosen metric. */
 static void drop_objective(json_t *summary)
 {
-    static const char *const keys[] = { "best", "forecast", "objectives", "constraints",
-                                        "front" };
+    static const char *const keys[] = { "best",        "forecast", "objectives",
+                                        "constraints", "front",    "fidelity" };
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         IGNORE_ERR(json_object_del(summary, keys[i]), "it may be absent");
     }

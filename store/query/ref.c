@@ -354,10 +354,12 @@ static uint64_t find_best(struct store_reader *reader, const struct subject_ref 
     AUTO_STANDINGS struct standings standings = subject_standings(&subject, NULL, 1);
     const struct standing *best = standings_best(&standings);
     if (best == NULL) {
-        db_fail(&reader->db, ERR_NOTFOUND, "'%s' has no best trial: none %s",
-                subject.name,
-                standings.ranked > 0 ? "satisfies the constraints"
-                                     : "has a result that counts");
+        db_fail(
+            &reader->db, ERR_NOTFOUND, "'%s' has no best trial: none %s", subject.name,
+            standings.ranked == 0 ? "has a result that counts"
+            : subject.ranking != NULL && subject.ranking->spec->fidelity.name != NULL
+                ? "has finished at the full fidelity"
+                : "satisfies the constraints");
     }
     return best != NULL ? best->number : 0;
 }

@@ -298,7 +298,8 @@ void subject_reread(struct subject *subject, enum objective_read read)
     }
     if (subject->ranking != NULL) {
         db_fail(db, ERR_INVALID,
-                "another 'read' needs a sweep with one objective and no constraints");
+                "another 'read' needs a sweep with one objective, and no constraints "
+                "or fidelity");
         return;
     }
     if (subject->members == NULL) {

@@ -22,6 +22,7 @@ export interface Sweep {
   objectives?: { metric: string; goal: "min" | "max" }[];
   front?: number;
   constraints?: string[];
+  fidelity?: { parameter: string; full: number };
   forecast?: { trials: number; chance: number; reach: number; percent: number };
   start_time?: number;
   end_time?: number;
@@ -78,8 +79,10 @@ export interface Trial {
   values?: Record<string, number>;
   /** Of several objectives: no other trial beats it. */
   front?: boolean;
-  /** Constraints that it misses. */
+  /** Constraints that it misses, or the full fidelity. */
   missed?: string[];
+  /** The value of the fidelity, if it is below the full one. */
+  level?: number;
   step?: number;
   attempts: number;
   run_id: string;

@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "base/base.h"
+#include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/commands/commands.h"
 #include "coordinator/engine/engine_sweep.h"
@@ -66,12 +67,15 @@ static enum err_code check(const struct engine *engine,
     return ERR_OK;
 }
 
-/* Moves up to `most` finished trials to the front, and returns their number. */
+/* Moves up to `most` finished trials of the highest fidelity to the front, and returns
+ * their number. */
 static size_t pick_finished(struct trial **best, size_t len, size_t most)
 {
     size_t picked = 0;
+    double shortfall = len > 0 ? trial_shortfall(best[0]) : 0;
     for (size_t i = 0; i < len && picked < most; i++) {
-        if (best[i]->state == TRIAL_FINISHED && isfinite(best[i]->value)) {
+        if (best[i]->state == TRIAL_FINISHED && isfinite(best[i]->value)
+            && trial_shortfall(best[i]) == shortfall) {
             best[picked++] = best[i];
         }
     }

@@ -148,7 +148,9 @@ static void judge_trials(const struct result_set *set, const struct result_sweep
         trial->rank =
             repeats != NULL && is_as_in_file(set, sweep) ? repeats->rank : trial->rank;
         if (trial->outcome == OUTCOME_RESULT && map_u64_has(&infeasible, trial->key)) {
-            trial->outcome = OUTCOME_INFEASIBLE;
+            trial->outcome = ranking.spec->fidelity.name != NULL
+                                 ? OUTCOME_LOWER_FIDELITY
+                                 : OUTCOME_INFEASIBLE;
         }
     }
 }
@@ -156,7 +158,7 @@ static void judge_trials(const struct result_set *set, const struct result_sweep
 static bool covers_children(enum run_outcome outcome)
 {
     return outcome == OUTCOME_EXCLUDED || outcome == OUTCOME_INFEASIBLE
-           || outcome == OUTCOME_PRUNED;
+           || outcome == OUTCOME_LOWER_FIDELITY || outcome == OUTCOME_PRUNED;
 }
 
 /* A trial is repeated only after its first run has ended, whatever becomes of it. */

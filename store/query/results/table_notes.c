@@ -127,7 +127,8 @@ static void note_left_out(struct result_table *table)
             strbuf_addf(&text, "%s%zu %s",
                         text.len > 0 ? ", " : "runs left out: ", table->outcomes[i],
                         i == OUTCOME_NO_VALUE ? "whose objective is missing or NaN"
-                                              : run_outcome_name(i));
+                        : i == OUTCOME_LOWER_FIDELITY ? "at a lower fidelity"
+                                                      : run_outcome_name(i));
         }
     }
     if (text.len > 0) {

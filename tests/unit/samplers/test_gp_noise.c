@@ -44,10 +44,11 @@ static void luck_is_seen_through(void **state)
     /* A poor point with the best value, one that failed, and one without end. */
     const double poor[2] = { 0.9, 0.1 };
     const double good[2] = { 0.3, 0.6 };
-    history_add(&history, (struct history_row){ 80, TRIAL_FINISHED, -0.5, 0 }, poor);
-    history_add(&history, (struct history_row){ 81, TRIAL_FAILED, (double)NAN, 0 },
+    history_add(&history, (struct history_row){ 80, TRIAL_FINISHED, .loss = -0.5 },
+                poor);
+    history_add(&history, (struct history_row){ 81, TRIAL_FAILED, .loss = (double)NAN },
                 good);
-    history_add(&history, (struct history_row){ 82, TRIAL_FINISHED, HUGE_VAL, 0 },
+    history_add(&history, (struct history_row){ 82, TRIAL_FINISHED, .loss = HUGE_VAL },
                 poor);
     size_t len = expect_trials(spec->space, &history, &expected);
     assert_int_equal(len, 82);

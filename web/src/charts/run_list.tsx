@@ -15,7 +15,8 @@ export const SHOWN_MAX = 50;
 /** The value of the field `lines` if the user has hidden all. */
 const NONE = "-";
 const PARAMS_NAMED = 4;
-const OUTCOMES = { result: "", unfinished: "running", no_value: "no value" };
+const OUTCOMES = { result: "", unfinished: "running", no_value: "no value",
+  lower_fidelity: "lower fidelity" };
 
 function show(ids: string[]): void {
   choose({ lines: ids.length === 0 ? NONE : ids.join() });

@@ -77,7 +77,7 @@ Pick<Props, "subject" | "varying" | "columns"> & { trial: Trial }): JSX.Element 
 }
 
 function NoBest({ subject, selection }: Pick<Props, "subject" | "selection">): JSX.Element {
-  const { metric, noun, live, constraints, trials } = subject;
+  const { metric, noun, live, constraints, fidelity, trials } = subject;
   if (selection !== undefined && subject.best !== undefined) {
     return <Empty title={subject.objectives === undefined ? `No selected ${noun} has a result`
       : `No selected ${noun} is on the Pareto front`} />;
@@ -98,9 +98,11 @@ function NoBest({ subject, selection }: Pick<Props, "subject" | "selection">): J
   return (
     <Empty title={`No result${live ? " yet" : ""}`}>
       {constraints !== undefined && trials.finished > 0 ? "No finished trial meets the constraints."
-        : live ? `The best ${noun} appears when one finishes with a value of ${metric}.`
-          : `No ${noun} finished with a value of ${metric}. Choose another metric, or open a ` +
-            `${noun} in the table to see why.`}
+        : fidelity !== undefined && trials.finished > 0
+          ? `No trial has finished with ${fidelity.parameter} = ${fidelity.full}.`
+          : live ? `The best ${noun} appears when one finishes with a value of ${metric}.`
+            : `No ${noun} finished with a value of ${metric}. Choose another metric, or open a ` +
+              `${noun} in the table to see why.`}
     </Empty>
   );
 }

@@ -120,7 +120,8 @@ function LineCell({ text }: { text: string | undefined }): JSX.Element {
 function TrialRow({ subject, keys, cells, best, trial }: TableProps & { trial: Trial }):
 JSX.Element {
   const name = trialName(subject, trial.number, trial.name);
-  const missed = trial.missed?.join(", ");
+  const missed = trial.missed === undefined ? undefined
+    : trial.level === undefined ? `misses ${trial.missed.join(", ")}` : "lower fidelity";
   const line = trial.state === "failed" ? trial.last_line ?? trial.cause : trial.last_line;
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
     : best?.has(trial.number) === true && "best";
@@ -135,7 +136,7 @@ JSX.Element {
       </NameCells>
       <td title={trial.exclusion_reason ?? trial.cause}><StateBadge state={stateOf(trial)} />
         {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}
-        {missed === undefined ? null : <span class="quiet"> misses {missed}</span>}</td>
+        {missed === undefined ? null : <span class="quiet"> {missed}</span>}</td>
       <ValueCells values={[trial.value, ...valuesOf(trial, keys, cells)]} />
       <td class="number">{duration(trial, stateOf(trial) === "running")}</td>
       <LineCell text={line} />

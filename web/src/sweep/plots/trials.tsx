@@ -97,8 +97,11 @@ export function layersByRole(data: PlotData, marks: [Role, Mark][],
   const color = colors();
   const fills = { ...color, unselected: color.faint, infeasible: color.quiet,
     cancelled: color.pruned, queued: color.faint };
+  const { fidelity } = data.subject;
+  const infeasible = fidelity === undefined ? "misses a constraint"
+    : `${fidelity.parameter} < ${fidelity.full}`;
   const labels: Partial<Record<Role, string>> =
-    { unselected: "not selected", infeasible: "misses a constraint", best: bestLabel(data),
+    { unselected: "not selected", infeasible, best: bestLabel(data),
       running: stateOf({ ...data.subject, state: "running" }) };
   return styles.map(([role, style]) => ({ color: fills[role], label: labels[role] ?? role, ...style,
     marks: marks.filter(([own]) => own === role).map(([, mark]) => mark) }));
