@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/num.h"
 #include "base/shell_word.h"
+#include "base/times.h"
 #include "cli/cli.h"
 #include "cli/io/output.h"
 #include "cli/offer.h"
@@ -183,7 +184,7 @@ static void add_level_lines(const struct sweep_spec *spec, struct strbuf *out)
             strbuf_addf(out, " from trial %lld", trial);
         }
         if (i > 0 && spec->budget.time_ms > 0) {
-            num_format_duration_ms(json_int(level, "from_ms"), span);
+            times_format_span(json_int(level, "from_ms"), span);
             strbuf_addf(out, "%s after %s at the latest", trial > 0 ? ", or" : "",
                         span);
         }

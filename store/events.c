@@ -255,12 +255,21 @@ static void trial_created(struct codec *c, struct rec_trial_created *r)
     FLAG(RELATED, r->related);
     COLUMN(NUMBER, r->cursor);
     COLUMN(NUMBER2, r->history);
-    bool has_progress = r->progress.slots != 0;
+    bool has_progress = r->progress.slots != 0 && r->x_len > 0;
     FLAG(HAS_PROGRESS, has_progress);
-    if (has_progress) {
-        progress(c, &r->progress);
+    if (!has_progress) {
+        point(c, 0, &r->x, &r->x_len);
+        return;
     }
-    point(c, 0, &r->x, &r->x_len);
+    /* The point stays first, where store/query/columns.c reads it, so its length is
+     * last. */
+    struct blob_reader tail = c->in;
+    tail.at = tail.len >= sizeof(double) ? tail.len - sizeof(double) : 0;
+    double len = c->reads ? blob_get_f64(&tail) : (double)r->x_len;
+    require(c, len >= 1 && len <= PARAMS_MAX);
+    point(c, len >= 1 && len <= PARAMS_MAX ? (size_t)len : 0, &r->x, &r->x_len);
+    progress(c, &r->progress);
+    F64(len);
 }
 
 static void assigned(struct codec *c, struct rec_assigned *r)

@@ -293,7 +293,7 @@ static void change_param(struct follow_up *next, size_t p)
     AUTO_STRBUF struct strbuf note = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_FREE char *key = mem_printf("space.%s", param->name);
     struct err parse_error = { 0 };
-    if (next->guesses && isnan(change->guess)
+    if (next->guesses && isnan(change->guess) && !param->is_fidelity
         && json_object_get(json_object_get(next->best, "params"), param->name)
                != NULL) {
         next->config->where->warn(

@@ -431,7 +431,7 @@ static enum err_code mark_fidelity(struct inference *init, struct err *err)
             || strcmp(row->name, init->input.fidelity) == 0) {
             row->value =
                 draft_keep(&init->draft, "%.*s, fidelity: true}", STR_ARG(range.whole));
-            row->note = "low at first; only trials at the upper bound can be the best";
+            row->note = "low at first, for cheap trials";
             return ERR_OK;
         }
         strbuf_addf(&ranges, "%s%s", ranges.len > 0 ? ", " : "", row->name);

@@ -537,7 +537,12 @@ static bool has_other_result(const struct inquiry *inquiry, size_t at)
     bool found = false;
     for (size_t i = 0; i < inquiry->trials.len; i++) {
         uint8_t state = inquiry->states[i];
-        found |= i != at && (state == TRIAL_FINISHED || state == TRIAL_PRUNED);
+        bool is_cheap =
+            inquiry->ranking->spec != NULL
+            && inquiry->ranking->spec->fidelity.name != NULL
+            && (inquiry->results[i] == NULL || inquiry->results[i]->missed != 0.0);
+        found |=
+            i != at && !is_cheap && (state == TRIAL_FINISHED || state == TRIAL_PRUNED);
     }
     return found;
 }

@@ -64,6 +64,9 @@ def only_full_trials_count(lab):
     has(printed(lab, "plot", "history", "s"), "! epochs < 50")
     has(printed(lab, "explain", "s"), "the search is at epochs = 50 of 50")
     has(printed(lab, "explain", "s/5"), "this trial has epochs = 17 of 50")
+    plotted = lab.winnow("plot", "slice", "s", "epochs", "-o", "csv").out.splitlines()[1:]
+    equal(sorted(float(row.split(",")[3]) for row in plotted), levels(lab))
+    assert "has no guess" not in printed(lab, "init", "--from", "s", "-o", "-")
     rows = lab.json("importance", "s")
     equal([row for row in rows if row["parameter"] == "epochs" and "headline" in row], [])
     has(printed(lab, "confirm", "s", "--repeats", "2"))
