@@ -46,7 +46,7 @@ static char *local_root(const struct agent *agent)
 
 /* A pool's jobs may share only the directory of the access file. NULL: this agent
  * shares none with the others. */
-static char *home_root(const struct agent *agent)
+char *checkpoint_shared_path(const struct agent *agent, const char *name)
 {
     AUTO_FREE char *parent = fsx_path_join(agent->work_dir, "..");
     AUTO_FREE char *real = NULL;
@@ -54,8 +54,13 @@ static char *home_root(const struct agent *agent)
     return home != NULL && (agent->job != NULL || entry_is_home(home))
                    && access(home, W_OK) == 0
                    && fsx_real_path(home, &real, NULL) == ERR_OK
-               ? fsx_path_join(real, CHECKPOINTS_NAME)
+               ? fsx_path_join(real, name)
                : NULL;
+}
+
+static char *home_root(const struct agent *agent)
+{
+    return checkpoint_shared_path(agent, CHECKPOINTS_NAME);
 }
 
 static char *files_path(const char *dir)

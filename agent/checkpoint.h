@@ -88,4 +88,7 @@ void checkpoints_each(struct agent *agent, checkpoint_fn fn);
 /* At start: removes what is too old, and what a removal left behind. */
 void checkpoint_clean(struct agent *agent);
 
+/* An entry of the home, or of the directory that a pool shares; owned, or NULL. */
+char *checkpoint_shared_path(const struct agent *agent, const char *name) MUST_USE;
+
 #endif

@@ -273,12 +273,17 @@ void save_upload_capture(const struct save_upload *self,
 
 struct save_download;
 
-/* `archive` is NULL if there is none, the attempt was stopped, or after an error. */
+/* Takes `files`: artifacts, each with its local path as "content". That is NULL if the
+ * attempt was stopped, or after an error. */
 typedef void (*save_download_fn)(struct trial *trial,
-                                 const char *archive,
+                                 json_t *files,
                                  const struct err *err);
-/* Sets trial->download. The archive is put below `dir`. */
-void save_download_start(struct trial *trial, const char *dir, save_download_fn done);
+/* Sets trial->download. It fetches the files of the run `source` into `dir`, or for
+ * NULL the archive of the trial's own save, if there is one. */
+void save_download_start(struct trial *trial,
+                         const char *source,
+                         const char *dir,
+                         save_download_fn done);
 /* Call it regularly until `done`. */
 void save_download_poll(struct save_download *self);
 void save_download_destroy(struct save_download *self);

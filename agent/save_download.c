@@ -1,10 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* save_download.c – fetches the save that another agent has sent (save_upload.c),
- * before an attempt starts. It outlasts outages, since starting over would cost more.
- */
+/* save_download.c – fetches the files that an attempt starts from: the save that
+ * another agent has sent (save_upload.c), or the artifacts of the trial's source. It
+ * outlasts outages, since starting over would cost more. */
 #include "agent/internal.h"
 
+#include <unistd.h>
+
 #include "agent/agent_internal.h"
+#include "agent/checkpoint.h"
+#include "agent/saves/source_files.h"
 #include "agent/tracking_internal.h"
 #include "base/json_reader.h"
 #include "base/sys/clock.h"
@@ -15,27 +19,32 @@
 #define PIECE_BYTES ((int64_t)1024 * 1024)
 /* A newer save is awaited while more of it arrives within this time. */
 #define STALLED_MS_MAX 15000
-#define DAMAGED_MAX    2
+/* A source's file shows no progress while it is hashed. */
+#define SOURCE_STALLED_MS_MAX 600000
+#define DAMAGED_MAX           2
 
 struct save_download {
     struct trial *trial;
     char *dir;
     save_download_fn done;
-    struct blob_hash hash;
+    const char *source; /* borrowed from the sweep file; may be NULL */
+    json_t *files;      /* NULL: they are not chosen yet */
+    size_t fetched;
+    struct blob_hash hash; /* of the next one */
     uint64_t size;
-    struct blob_part *part; /* NULL: no save is chosen */
-    int64_t coming_bytes;   /* of a newer one, as last seen … */
+    struct blob_part *part; /* NULL: it has not begun */
+    int64_t coming_bytes;   /* of a newer save, as last seen … */
     struct mono coming_at;  /* … and since when */
     unsigned damaged;
     struct err err;
 };
 
-static void finish(struct save_download *self, bool has_archive)
+static void finish(struct save_download *self, bool has_files)
 {
-    AUTO_FREE char *path = has_archive ? blob_path(self->dir, &self->hash) : NULL;
+    json_t *files = has_files ? mem_take(&self->files) : NULL;
     const struct err err = self->err;
     blob_part_close(mem_take(&self->part));
-    self->done(self->trial, path, &err);
+    self->done(self->trial, files, &err);
 }
 
 static void ask(struct save_download *self,
@@ -62,6 +71,7 @@ take_answer(struct save_download *self, enum err_code code, const struct strbuf 
     }
     if (code == ERR_NOTFOUND) { /* a newer save has replaced it */
         blob_part_close(mem_take(&self->part));
+        json_decref(mem_take(&self->files));
         self->damaged++;
     } else if (code == ERR_DENIED || code == ERR_INVALID) {
         self->damaged = DAMAGED_MAX + 1;
@@ -89,7 +99,9 @@ static void check_done(uv_work_t *work, int status)
     }
     struct save_download *self = trial->download;
     if (self->err.code == ERR_OK) {
-        finish(self, true);
+        blob_part_close(mem_take(&self->part));
+        self->fetched++;
+        save_download_poll(self);
     } else if (self->err.code == ERR_CORRUPT && ++self->damaged <= DAMAGED_MAX) {
         self->err = (struct err){ 0 };
     }
@@ -126,7 +138,7 @@ static void fetch_more(struct save_download *self)
     ASSERT(rc == 0);
 }
 
-/* ---- choosing a save ---- */
+/* ---- choosing the files ---- */
 
 /* NULL: none has that state. Names are in the order of the saves. */
 static const json_t *newest_with_state(const json_t *files, const char *state)
@@ -148,7 +160,41 @@ static bool is_arriving(struct save_download *self, const json_t *coming)
         self->coming_bytes = json_int(coming, "have");
         self->coming_at = clock_mono();
     }
-    return mono_diff_ms(clock_mono(), self->coming_at) < STALLED_MS_MAX;
+    return mono_diff_ms(clock_mono(), self->coming_at)
+           < (self->source != NULL ? SOURCE_STALLED_MS_MAX : STALLED_MS_MAX);
+}
+
+/* NULL: a newer one is awaited. */
+static json_t *choose_save(struct save_download *self, const json_t *files)
+{
+    const json_t *stored = newest_with_state(files, "here");
+    const json_t *coming = newest_with_state(files, "coming");
+    return strcmp(json_text(coming, "path"), json_text(stored, "path")) > 0
+                   && is_arriving(self, coming)
+               ? NULL
+               : json_pack("[O*]", stored);
+}
+
+/* NULL after an error, or while some are still being stored. */
+static json_t *choose_of_source(struct save_download *self, const json_t *files)
+{
+    AUTO_JSON json_t *chosen = json_array();
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        json_t *file = json_array_get(files, i);
+        if (!source_files_include(self->trial->sweep->spec, json_text(file, "path"))) {
+            continue;
+        }
+        if (strcmp(json_text(file, "state"), "here") != 0) {
+            if (!is_arriving(self, file)) {
+                err_set(&self->err, ERR_STATE,
+                        "'%s' has not been stored; resume its sweep to deliver it",
+                        json_text(file, "path"));
+            }
+            return NULL;
+        }
+        json_push(chosen, json_incref(file));
+    }
+    return mem_take(&chosen);
 }
 
 static void on_list(void *ctx, enum err_code code, struct strbuf *answer)
@@ -159,21 +205,39 @@ static void on_list(void *ctx, enum err_code code, struct strbuf *answer)
         || json_parse(strbuf_cstr(answer), answer->len, &files, &self->err) != ERR_OK) {
         return;
     }
-    const json_t *stored = newest_with_state(files, "here");
-    const json_t *coming = newest_with_state(files, "coming");
-    if (strcmp(json_text(coming, "path"), json_text(stored, "path")) > 0
-        && is_arriving(self, coming)) {
-        return;
-    }
-    if (!blob_hash_parse(str_from(json_text(stored, "hash")), &self->hash)) {
-        finish(self, false);
-        return;
-    }
-    self->size = (uint64_t)json_int(stored, "size");
-    if (fsx_remove_tree(self->dir, &self->err) == ERR_OK
-        && blob_part_open(self->dir, &self->hash, self->size, &self->part, &self->err)
-               == ERR_OK) {
+    self->files =
+        self->source != NULL ? choose_of_source(self, files) : choose_save(self, files);
+    self->fetched = 0;
+    if (self->files != NULL && fsx_remove_tree(self->dir, &self->err) == ERR_OK) {
         save_download_poll(self);
+    }
+}
+
+/* Skips the files that are here already, or in a home that the agent sees. */
+static void begin_next_file(struct save_download *self)
+{
+    AUTO_FREE char *home = self->source != NULL
+                               ? checkpoint_shared_path(self->trial->agent, "artifacts")
+                               : NULL;
+    for (; self->fetched < json_array_size(self->files); self->fetched++) {
+        json_t *file = json_array_get(self->files, self->fetched);
+        if (!blob_hash_parse(str_from(json_text(file, "hash")), &self->hash)) {
+            err_set(&self->err, ERR_CORRUPT, "'%s' has no hash",
+                    json_text(file, "path"));
+            return;
+        }
+        AUTO_FREE char *stored = home != NULL ? blob_path(home, &self->hash) : NULL;
+        AUTO_FREE char *path = stored != NULL && access(stored, R_OK) == 0
+                                   ? mem_take(&stored)
+                                   : blob_path(self->dir, &self->hash);
+        json_put_str(file, "content", path);
+        self->size = (uint64_t)json_int(file, "size");
+        if (!fsx_exists(path)) {
+            IGNORE_ERR(blob_part_open(self->dir, &self->hash, self->size, &self->part,
+                                      &self->err),
+                       "the caller reads it");
+            return;
+        }
     }
 }
 
@@ -182,20 +246,30 @@ void save_download_poll(struct save_download *self)
     if (self->trial->copying) {
         return;
     }
+    if (self->files != NULL && self->part == NULL && self->err.code == ERR_OK) {
+        begin_next_file(self);
+    }
     if (self->trial->stopping || self->err.code != ERR_OK) {
         finish(self, false);
     } else if (self->part != NULL) {
         fetch_more(self);
+    } else if (self->files != NULL) {
+        finish(self, true);
     } else {
-        AUTO_JSON json_t *args = json_object_with("run", self->trial->run_id.hex);
-        json_put_str(args, "path", RESUME_FILES_DIR);
+        AUTO_JSON json_t *args =
+            json_object_with("run", text_or(self->source, self->trial->run_id.hex));
+        json_put_str(args, "path", self->source != NULL ? "" : RESUME_FILES_DIR);
         ask(self, "artifacts", args, on_list);
     }
 }
 
-void save_download_start(struct trial *trial, const char *dir, save_download_fn done)
+void save_download_start(struct trial *trial,
+                         const char *source,
+                         const char *dir,
+                         save_download_fn done)
 {
-    const struct save_download self = { trial, mem_strdup(dir), .done = done };
+    const struct save_download self = { trial, mem_strdup(dir), done,
+                                        .source = source };
     trial->download = mem_dup(&self, sizeof self);
     save_download_poll(trial->download);
 }
@@ -204,6 +278,7 @@ void save_download_destroy(struct save_download *self)
 {
     if (self != NULL) {
         blob_part_close(self->part);
+        json_decref(self->files);
         mem_free(self->dir);
         mem_free(self);
     }

@@ -30,6 +30,7 @@
 #include "core/project_tags.h"
 #include "core/spec/spec_seeds.h"
 #include "core/spec/sweep_spec.h"
+#include "core/work_files.h"
 
 /* A program that succeeds faster has hardly handled a signal, and checking the job for
  * each of them would flood the batch system. */

@@ -13,6 +13,7 @@
 #include "base/sys/fsx.h"
 #include "base/sys/memory_file.h"
 #include "core/config/config.h"
+#include "core/work_files.h"
 #include "package/show.h"
 
 #define UNREAD_TAG "winnow.config.unread"
@@ -203,7 +204,8 @@ void trial_inputs_keep(struct trial *trial)
     if (inputs == NULL || inputs->config_path == NULL) {
         return;
     }
-    AUTO_FREE char *name = mem_printf("config/%s", text_base_name(inputs->config_path));
+    AUTO_FREE char *name =
+        mem_printf(CONFIG_ARTIFACTS_DIR "/%s", text_base_name(inputs->config_path));
     AUTO_FD int fd = memory_file_open("config");
     if (fd < 0
         || fsx_write_all(fd, inputs->merged.ptr, inputs->merged.len, NULL) != ERR_OK

@@ -9,6 +9,7 @@
 #include "agent/agent_internal.h"
 #include "agent/helper/stale_copies.h"
 #include "agent/saves/trial_saves.h"
+#include "base/json_reader.h"
 #include "base/minmax.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
@@ -35,7 +36,11 @@ struct trial_resume {
     unsigned notices; /* those that were reported */
     void (*on_open)(struct trial *trial);
     char *latest_path;
-    char *archive; /* from another machine, until it is unpacked; NULL: none */
+    const struct trial_source *source; /* whose files it starts from; NULL: none */
+    /* Until they are imported: an archive from another machine, or the source's files.
+     */
+    json_t *downloaded;
+    bool is_from_source;
     bool is_imported, has_stale_paths;
     bool wants_choice;                       /* the running poll is to set … */
     struct snapshot_choice choice;           /* … this */
@@ -90,6 +95,10 @@ static const struct {
         "saved a best model after resuming although it had not improved, so that file "
         "may not match its value; the program's checkpoint must include its best "
         "score" },
+    [SAVES_NOTICE_IGNORED_SOURCE] = { TAG_SAVES_UNUSED,
+        "starts at the first step again, so it may not use the checkpoint of the trial "
+        "that it continues; if the program needs an option to resume, add it with "
+        "--set 'run.resume=--resume {latest_checkpoint}'", .is_urgent = true },
     /* clang-format on */
 };
 
@@ -143,14 +152,33 @@ static char *download_dir(const struct trial_resume *self)
                       self->trial->name);
 }
 
-static enum err_code import_archive(struct trial_resume *self, struct err *err)
+static enum err_code
+import_source(struct trial_resume *self, const json_t *artifacts, struct err *err)
 {
-    AUTO_FREE char *path = mem_take(&self->archive);
+    const struct sweep_spec *spec = self->trial->sweep->spec;
+    const struct trial_source *source = self->source;
+    const struct source_files files = { spec, source, artifacts };
+    AUTO_FREE char *state =
+        source->curve.len > 0 ? metric_state_counting_from(
+            spec->objective.metric, source->curve.ptr[source->curve.len - 1].step + 1)
+                              : NULL;
+    checkpoint_save_state(self->trial->checkpoint_dir, state);
+    return trial_saves_import_source(&self->saves, &files, err) == ERR_OK
+               ? ERR_OK
+               : err_wrap(err, "cannot get the files of %s", source->name);
+}
+
+static enum err_code import_download(struct trial_resume *self, struct err *err)
+{
+    AUTO_JSON json_t *files = mem_take(&self->downloaded);
     AUTO_FREE char *dir = download_dir(self);
-    struct save_archive archive = { .path = path };
-    enum err_code code = trial_saves_import(&self->saves, &archive, err);
+    struct save_archive archive = { .path =
+                                        json_str(json_array_get(files, 0), "content") };
+    enum err_code code = self->is_from_source
+                             ? import_source(self, files, err)
+                             : trial_saves_import(&self->saves, &archive, err);
     IGNORE_ERR(fsx_remove_tree(dir, NULL), "the next agent removes it");
-    self->is_imported = code == ERR_OK;
+    self->is_imported = code == ERR_OK && !self->is_from_source;
     self->has_stale_paths = archive.has_stale_paths;
     return code;
 }
@@ -168,8 +196,8 @@ static void recover_run(uv_work_t *work)
     struct trial *trial = container_of(work, struct trial, copy);
     struct trial_resume *self = trial->resume;
     if (trial->copy_err.code != ERR_OK
-        || (self->archive != NULL
-            && import_archive(self, &trial->copy_err) != ERR_OK)) {
+        || (self->downloaded != NULL
+            && import_download(self, &trial->copy_err) != ERR_OK)) {
         return;
     }
     IGNORE_ERR(trial_saves_open(&self->saves, &trial->copy_err), "on_open reads it");
@@ -189,6 +217,7 @@ static struct saves_config config_of(const struct trial *trial)
     const struct sweep_spec *spec = trial->sweep->spec;
     struct saves_config config = { .pattern = spec->run.resume_from,
                                    .needs_latest = needs_latest(spec),
+                                   .needs_files = trial->resume->source != NULL,
                                    .checks_steps = spec->rules >= 10,
                                    .has_objective = !spec->no_objective,
                                    .keeps_best = objective_keeps_best(&spec->objective),
@@ -231,15 +260,48 @@ static void start_recovery(struct trial *trial)
     ASSERT(rc == 0);
 }
 
-/* Without space, the start is tried again. */
-static void
-on_downloaded(struct trial *trial, const char *archive, const struct err *err)
+static void end_download(struct trial *trial, json_t *files)
 {
-    trial->resume->archive = mem_strdup(archive);
+    trial->resume->downloaded = files;
     save_download_destroy(mem_take(&trial->download));
     AUTO_FREE char *dir = download_dir(trial->resume);
-    IGNORE_ERR(archive == NULL && fsx_remove_tree(dir, NULL),
+    IGNORE_ERR(files == NULL && fsx_remove_tree(dir, NULL),
                "the next agent removes it");
+}
+
+static void
+on_source_downloaded(struct trial *trial, json_t *files, const struct err *err)
+{
+    end_download(trial, files);
+    if (err->code != ERR_OK) {
+        err_set(&trial->copy_err, err->code, "cannot get the files of %s: %s",
+                trial->resume->source->name, err->msg);
+    }
+    start_recovery(trial);
+}
+
+/* A trial that has no files of its own gets those of its source. */
+static void open_files(struct trial *trial)
+{
+    struct trial_resume *self = trial->resume;
+    self->is_from_source = self->source != NULL && self->downloaded == NULL
+                           && trial->copy_err.code == ERR_OK
+                           && !saves_dir_has_snapshot(&self->saves.dir);
+    if (self->is_from_source) {
+        AUTO_FREE char *dir = download_dir(self);
+        save_download_start(trial, self->source->run, dir, on_source_downloaded);
+    } else {
+        start_recovery(trial);
+    }
+}
+
+/* Without space, the start is tried again. */
+static void on_downloaded(struct trial *trial, json_t *files, const struct err *err)
+{
+    if (json_array_size(files) == 0) {
+        json_decref(mem_take(&files));
+    }
+    end_download(trial, files);
     if (err->code == ERR_FULL) {
         trial->copy_err = *err;
     } else if (err->code != ERR_OK) {
@@ -247,7 +309,7 @@ on_downloaded(struct trial *trial, const char *archive, const struct err *err)
             "starts over, because its stored checkpoint cannot be read: %s", err->msg);
         warn_user(trial, text);
     }
-    start_recovery(trial);
+    open_files(trial);
 }
 
 void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
@@ -266,6 +328,8 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     trial->resume = mem_alloc(sizeof *trial->resume);
     *trial->resume = (struct trial_resume){ .trial = trial,
                                             .on_open = done,
+                                            .source = spec_source_of_files(
+                                                trial->sweep->spec, trial->key.trial),
                                             .progress.best_loss = INFINITY };
     trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt,
                      config_of(trial));
@@ -278,9 +342,9 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     }
     if (!checkpoint.is_used && trial->start.may_download && !checkpoint.is_rejected) {
         AUTO_FREE char *dir = download_dir(trial->resume);
-        save_download_start(trial, dir, on_downloaded);
+        save_download_start(trial, NULL, dir, on_downloaded);
     } else {
-        start_recovery(trial);
+        open_files(trial);
     }
 }
 
@@ -288,7 +352,7 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
  * that start fails too. */
 bool trial_resume_keeps_curve(const struct trial *trial)
 {
-    return trial->resumed
+    return (trial->resumed && !(trial->resume != NULL && trial->resume->is_from_source))
            || (trial->resume != NULL && trial->resume->saves.engine.start.is_fallback
                && trial->sweep->spec->rules < 10);
 }
@@ -439,6 +503,33 @@ static void judge_first_report(struct trial *trial, const struct agent_point *po
     }
 }
 
+/* Reports the source's points before the trial's first one, if that continues them. */
+static void continue_curve(struct trial *trial, const struct agent_point *first)
+{
+    const struct trial_resume *self = trial->resume;
+    const struct trial_source *source = self->source;
+    if (source == NULL || source->curve.len == 0 || !trial->resumed
+        || (!self->is_from_source && trial->start.gap_step > 0)) {
+        return;
+    }
+    AUTO_VEC VEC(struct agent_point) points = { 0 };
+    for (size_t i = 0; i < source->curve.len && source->curve.ptr[i].step < first->step;
+         i++) {
+        const struct agent_point point = { first->name, source->curve.ptr[i].step,
+                                           first->time_ms, source->curve.ptr[i].value };
+        vec_push(&points, point);
+    }
+    if (points.len > 0) {
+        agent_feed_one(
+            trial->agent,
+            &(struct agent_event){ .kind = AGENT_EV_POINTS,
+                                   .serial = trial->serial,
+                                   .as.points = { points.ptr, .len = points.len } });
+    } else if (source->curve.ptr[source->curve.len - 1].step > first->step) {
+        report_notice(trial, SAVES_NOTICE_IGNORED_SOURCE);
+    }
+}
+
 /* Before the report is passed on, since a crash may follow. */
 static void mark_report(struct trial_resume *self)
 {
@@ -464,6 +555,7 @@ bool trial_resume_admits(struct trial *trial, const struct agent_ev_points *poin
         }
         if (is_first) {
             judge_first_report(trial, point);
+            continue_curve(trial, point);
         }
         is_first = false;
         mark_report(self);
@@ -619,7 +711,7 @@ void trial_resume_destroy(struct trial_resume *self)
     if (self != NULL) {
         trial_saves_fini(&self->saves);
         mem_free(self->latest_path);
-        mem_free(self->archive);
+        json_decref(self->downloaded);
         mem_free(self->choice.dir);
         mem_free(self);
     }

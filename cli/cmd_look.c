@@ -53,6 +53,7 @@
 static const struct table_column trial_columns[] = {
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
     { "study_number", "in study", OUTPUT_TEXT, TABLE_KEY },
+    { "continues", "continues", OUTPUT_TEXT, TABLE_KEY },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "phase", "phase", OUTPUT_TEXT, TABLE_PLAIN },
@@ -64,6 +65,7 @@ static const struct table_column trial_columns[] = {
 /* Without an objective, `value` and `spread` are placeholders. */
 static const struct table_column unranked_columns[] = {
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
+    { "continues", "continues", OUTPUT_TEXT, TABLE_KEY },
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "phase", "phase", OUTPUT_TEXT, TABLE_PLAIN },
@@ -77,6 +79,7 @@ static const struct table_column best_columns[] = {
     { "cell", "cell", OUTPUT_TEXT, TABLE_KEY },
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
     { "study_number", "in study", OUTPUT_TEXT, TABLE_KEY },
+    { "continues", "continues", OUTPUT_TEXT, TABLE_KEY },
     { "value", "value", OUTPUT_TEXT, TABLE_KEY },
     { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
     { "values.*", "", OUTPUT_TEXT, TABLE_KEY },

@@ -18,6 +18,7 @@
 #include "client/plan/plan.h"
 #include "client/plan/rungs.h"
 #include "client/project/inputs.h"
+#include "client/project/sources.h"
 #include "client/project/spec_file.h"
 #include "client/start/decide.h"
 #include "client/start/matrix_start.h"
@@ -215,6 +216,9 @@ static void print_plan(const struct spec_file *file,
     struct point_count points = preview_count_points(spec->space);
     if (spec->once) {
         strbuf_adds(out, "# trials: 1, because the file has no space\n");
+    } else if (spec->continues != NULL) {
+        strbuf_addf(out, "# trials: %zu, which continue earlier ones\n",
+                    spec->enqueued_len);
     } else {
         add_size_line(spec, points, out);
         add_forbid_line(spec, out);
@@ -465,7 +469,8 @@ static enum err_code plan(const struct opts *opts,
     if (matrix.len > 0) {
         return plan_matrix(&file, &matrix, &where, format, out, err);
     }
-    if (spec_file_parse(&file, output_say, &spec, err) != ERR_OK
+    if (sources_pin(&file, &where, false, err) != ERR_OK
+        || spec_file_parse(&file, output_say, &spec, err) != ERR_OK
         || spec_file_warn(&file, spec, true, output_say, err) != ERR_OK) {
         return err->code;
     }

@@ -213,8 +213,9 @@ static void add_created(const json_t *event, const json_t *now, struct strbuf *o
         strbuf_adds(out, "created by a user");
         add_cause(event, out);
     } else if (json_flag(event, "enqueued")) {
-        strbuf_adds(out, json_flag(event, "by_user")
-                             ? "created by `winnow enqueue`"
+        strbuf_adds(out, json_flag(event, "by_user") ? "created by `winnow enqueue`"
+                         : json_flag(sweep, "continues")
+                             ? "created from `continue` of the sweep file"
                              : "created from `enqueue` of the sweep file");
     } else {
         strbuf_addf(out, "suggested by sampler '%s', seed %lld",
@@ -417,6 +418,11 @@ static void add_trial(const json_t *found, struct strbuf *out)
         json_object_get(json_object_get(trial, "attempt"), "lease_left_ms");
     add_value(found, now, out);
     add_level(now, "this trial has", out);
+    if (json_str(found, "continues") != NULL) {
+        add_label("continues", out);
+        output_clean(json_text(found, "continues"), out);
+        strbuf_addc(out, '\n');
+    }
     if (json_object_get(trial, "queue_place") != NULL) {
         add_label("queue", out);
         strbuf_addf(out, "position %lld of %lld\n", json_int(trial, "queue_place"),

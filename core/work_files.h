@@ -7,10 +7,16 @@
 #ifndef CORE_WORK_FILES_H
 #define CORE_WORK_FILES_H
 
+#include <string.h>
+
 #include "base/text.h"
+#include "core/output_names.h"
 
 #define WORK_FILES_DIR     "winnow-files"
 #define WORK_FILES_PATTERN WORK_FILES_DIR "/**"
+
+/* Stands for "../" there. */
+#define ARTIFACT_PARENT_NAME "__parent__/"
 
 #define CHECKPOINT_FILES_DIR     "winnow-checkpoint"
 #define CHECKPOINT_FILES_PATTERN CHECKPOINT_FILES_DIR "/**"
@@ -33,6 +39,18 @@ static inline bool artifact_is_work_file(const char *path)
 {
     return text_has_head(path, WORK_FILES_DIR, '/')
            || text_has_head(path, CHECKPOINT_FILES_DIR, '/');
+}
+
+/* What winnow itself logs for a trial. */
+#define ENV_ARTIFACT_NAME    "environment/packages.txt"
+#define CONFIG_ARTIFACTS_DIR "config"
+
+/* Whether a trial that continues another gets this artifact of it. */
+static inline bool artifact_is_passed_on(const char *path)
+{
+    return !artifact_is_for_resuming(path) && !text_has_head(path, OUTPUTS_DIR, '/')
+           && !text_has_head(path, CONFIG_ARTIFACTS_DIR, '/')
+           && strcmp(path, ENV_ARTIFACT_NAME) != 0;
 }
 
 /* In a home or an agent's directory: a directory SWEEP_ID for each sweep's checkpoints.

@@ -201,6 +201,7 @@ void artifacts_drop_unregistered(struct store *store,
     if (paths->items.len == 0) {
         return;
     }
+    AUTO_FREE char *needed_by = source_needed_by(&store->db, run);
     DB_TRY(&store->db, stmt_open(&row, &store->db, registered_sql, &store->db.failure));
     bind_u64(&row, run);
     while (stmt_next(&row)) {
@@ -212,12 +213,11 @@ void artifacts_drop_unregistered(struct store *store,
         }
     }
     for (size_t i = 0; i < paths->items.len; i++) {
-        if (paths->items.ptr[i] != NULL) {
+        if (paths->items.ptr[i] != NULL && needed_by == NULL) {
             artifacts_drop(store, run, paths->items.ptr[i]);
-            mem_free(paths->items.ptr[i]);
         }
     }
-    vec_fini(&paths->items);
+    vec_destroy_all(&paths->items, mem_free);
 }
 
 /* Each of winnow's own directories has its own rule: one such as `*.csv` or `**` must

@@ -151,6 +151,21 @@ static void check_reused(struct store *store, uint64_t sweep, struct removal *re
     }
 }
 
+static void check_continued(struct store *store, struct removal *removal)
+{
+    static const char sql[] =
+        "SELECT experiment FROM runs WHERE kind = 1 AND lower(hex(uuid)) = ?";
+    AUTO_FREE char *id = source_needed_by(&store->db, 0);
+    if (id != NULL) {
+        IGNORE_ERR(err_set(refuse(removal, ERR_STATE), ERR_STATE,
+                           "the unfinished sweep %.8s continues its trials: resume or "
+                           "remove that sweep first",
+                           id),
+                   "it is the outcome");
+        hide_unless(is_readable(store, removal, SCOPE_EXPERIMENT, sql, id), removal);
+    }
+}
+
 /* Key of the run, whose parts are then in `gone`; 0: it stays. */
 static uint64_t
 find(struct store *store, struct removal *removal, struct spared_runs *spared)
@@ -182,6 +197,7 @@ find(struct store *store, struct removal *removal, struct spared_runs *spared)
     removal->runs = (uint64_t)db_changes(&store->db);
     check_below(store, run, removal);
     check_reused(store, run, removal);
+    check_continued(store, removal);
     return removal->code == ERR_OK ? run : 0;
 }
 

@@ -189,7 +189,11 @@ void artifacts_keep(struct store *store, const struct record *record);
 struct artifact_paths {
     VEC(char *) items;
 };
-/* Drops the files, except those of registered model versions. Frees the list. */
+/* The id of an unfinished sweep that continues from the run's files; owned, or NULL.
+ * 0 stands for the runs in the table `gone`. */
+char *source_needed_by(struct db *db, uint64_t run) MUST_USE;
+/* Drops the files, except those of registered model versions and of needed sources.
+ * Frees the list. */
 void artifacts_drop_unregistered(struct store *store,
                                  uint64_t run,
                                  struct artifact_paths *paths);

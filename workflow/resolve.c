@@ -444,6 +444,7 @@ enum err_code resolver_open(const struct resolver_config *config,
         return err->code;
     }
     self->file.is_local = config->is_local;
+    self->file.where = config->where;
     if (read_steps(self, config, err) != ERR_OK
         || (config->continued_run != NULL
             && read_continued_run(self, config->continued_run, err) != ERR_OK)) {

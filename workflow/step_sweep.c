@@ -93,7 +93,9 @@ enum err_code step_sweep_submit(const struct call_run *call,
         { TAG_STEP_PARTS, step->parts },
         { TAG_STEP_PARENT, call->id },
         { TAG_STEP_REPLACES, step->action == STEP_RUN ? step->sweep_id : NULL },
-        { TAG_STEP_PARAMS, json_str(trial_of(call, definition->source), "run_id") },
+        { TAG_STEP_PARAMS, definition->kind == STEP_REFIT
+                               ? json_str(trial_of(call, definition->source), "run_id")
+                               : NULL },
     };
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
     struct rec_note tags[SENT_TAGS_MAX + ARRAY_LEN(own)];

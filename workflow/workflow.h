@@ -18,7 +18,8 @@ struct workflow_file {
     char *directory; /* absolute */
     char **left_out; /* of each step's code: the file itself and all inputs */
     size_t left_out_len;
-    bool is_local; /* as in struct spec_file; set by the caller */
+    bool is_local;             /* as in struct spec_file; set by the caller */
+    const struct where *where; /* likewise, for steps with results */
 };
 
 /* Whether the file can be read and has `steps`. */

@@ -7,6 +7,7 @@
 
 #include "base/json_reader.h"
 #include "base/sys/fsx.h"
+#include "client/project/sources.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/next_command.h"
 #include "core/spec/spec_warnings.h"
@@ -32,12 +33,14 @@ static char *step_source(const struct workflow *workflow, size_t step)
 static enum err_code open_step(const struct workflow_file *file,
                                size_t step,
                                const char *text,
+                               bool has_results,
                                struct spec_file *file_out,
                                struct sweep_spec **spec_out,
                                struct err *err)
 {
     AUTO_FREE char *source = step_source(file->workflow, step);
-    if (spec_file_from_text(text, source, file->directory, file_out, err) != ERR_OK) {
+    if (spec_file_from_text(text, source, file->directory, file_out, err) != ERR_OK
+        || (has_results && sources_pin(file_out, file->where, false, err) != ERR_OK)) {
         return err->code;
     }
     file_out->left_out = (const char *const *)file->left_out;
@@ -56,7 +59,8 @@ enum err_code workflow_file_step(const struct workflow_file *file,
     AUTO_FREE char *text = step_text(file->workflow, step, results);
     AUTO_FREE char *source = step_source(file->workflow, step);
     *file_out = (struct spec_file){ .text = NULL };
-    if (open_step(file, step, text, file_out, spec_out, err) == ERR_OK) {
+    if (open_step(file, step, text, results != NULL, file_out, spec_out, err)
+        == ERR_OK) {
         return ERR_OK;
     }
     step_locate(file->workflow, step, text, source, err);
@@ -117,9 +121,10 @@ validate_step(const struct workflow_file *file, size_t step, struct spec_faults 
         self->kind != STEP_CHECK ? step_text(workflow, step, NULL) : mem_strdup("");
     struct spec_faults found = { .len = 0 };
     struct err fault = { 0 };
-    enum err_code code = self->kind == STEP_CHECK
-                             ? check_step_validate(self->check, &fault)
-                             : open_step(file, step, text, &sweep, &spec, &fault);
+    enum err_code code =
+        self->kind == STEP_CHECK
+            ? check_step_validate(self->check, &fault)
+            : open_step(file, step, text, false, &sweep, &spec, &fault);
     if (code != ERR_OK && sweep.text != NULL) {
         find_all_faults(&sweep, &found);
     }

@@ -11,8 +11,6 @@
 #include "core/work_files.h"
 #include "package/rules/entry_names.h"
 
-#define PARENT_NAME "__parent__/" /* an artifact's name cannot have ".." */
-
 /* `path` starts in the working directory; NULL: it is outside that. */
 static bool matches_pattern(const struct trial_manifest *manifest, const char *path)
 {
@@ -64,7 +62,7 @@ static char *name_in(enum artifact_group group, const char *rest, bool is_link)
     strbuf_adds(&name, dirs[group]);
     for (; group == GROUP_PROJECT && text_has_head(rest, "..", '/');
          rest += strlen("../")) {
-        strbuf_adds(&name, PARENT_NAME);
+        strbuf_adds(&name, ARTIFACT_PARENT_NAME);
     }
     strbuf_addf(&name, "%s%s", rest, is_link ? LINK_SUFFIX : "");
     return strbuf_take(&name);

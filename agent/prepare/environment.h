@@ -18,8 +18,6 @@
 #define ENV_PREFIX_NAME   "env"
 #define ENV_PROJECT_NAME  "project" /* a copy of the package that it has installed */
 #define ENV_PACKAGES_NAME "packages.txt"
-/* The list among the artifacts of each run. */
-#define ENV_ARTIFACT_NAME "environment/packages.txt"
 /* What the packages' own activation scripts set: NAME=VALUE, each with a NUL behind it.
  */
 #define ENV_VARIABLES_NAME "variables"

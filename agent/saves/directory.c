@@ -113,6 +113,16 @@ saves_dir_read(const struct saves_dir *dir, struct saves_contents *out, struct e
     return ERR_OK;
 }
 
+bool saves_dir_has_snapshot(const struct saves_dir *dir)
+{
+    bool found = false;
+    AUTO_DIR struct dir entries = dir_open(dir->path);
+    while (!found && dir_next(&entries)) {
+        found = number_of(entries.name) > 0;
+    }
+    return found;
+}
+
 void saves_contents_fini(struct saves_contents *contents)
 {
     for (size_t i = 0; i < contents->manifests.len; i++) {

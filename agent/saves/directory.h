@@ -40,6 +40,7 @@ enum err_code saves_dir_read(const struct saves_dir *dir,
 void saves_contents_fini(struct saves_contents *contents);
 #define AUTO_SAVES_CONTENTS CLEANUP(saves_contents_fini)
 
+bool saves_dir_has_snapshot(const struct saves_dir *dir);
 /* Writes those that differ from `dir->marks`. */
 enum err_code saves_dir_write_marks(struct saves_dir *dir,
                                     struct saves_marks marks,

@@ -143,6 +143,17 @@ static enum err_code save_file(const char *dir,
     return code;
 }
 
+/* Renames `part`, or removes it after an error. */
+static enum err_code
+publish(const char *part, const char *dir, enum err_code code, struct err *err)
+{
+    if (code == ERR_OK && rename(part, dir) != 0) {
+        code = err_set_errno(err, errno, "cannot create '%s'", dir);
+    }
+    IGNORE_ERR(code != ERR_OK && fsx_remove_tree(part, NULL), "it only takes space");
+    return code;
+}
+
 enum err_code
 snapshot_take(const char *dir, struct snapshot_source source, struct err *err)
 {
@@ -160,11 +171,61 @@ snapshot_take(const char *dir, struct snapshot_source source, struct err *err)
             set_date(path, files.ptr[i]);
         }
     }
-    if (code == ERR_OK && rename(part, dir) != 0) {
-        code = err_set_errno(err, errno, "cannot create '%s'", dir);
+    return publish(part, dir, code, err);
+}
+
+/* ---- assembling ---- */
+
+/* Nothing is written through a link, and a directory gets the date of its newest file.
+ */
+static int in_order_of_assembly(const void *a, const void *b)
+{
+    const struct trial_file *x = *(struct trial_file *const *)a;
+    const struct trial_file *y = *(struct trial_file *const *)b;
+    if ((x->content == NULL || x->link != NULL)
+        != (y->content == NULL || y->link != NULL)) {
+        return x->content == NULL || x->link != NULL ? 1 : -1;
     }
-    IGNORE_ERR(code != ERR_OK && fsx_remove_tree(part, NULL), "it only takes space");
+    return compare_i64(&x->modified_ns, &y->modified_ns);
+}
+
+/* Two names of one file would let a program change both at once. */
+static enum err_code assemble_file(const char *dir,
+                                   const struct trial_file *file,
+                                   struct map_str *linked,
+                                   struct err *err)
+{
+    AUTO_FREE char *to = saved_path(dir, file);
+    AUTO_FREE char *parent = mem_strndup(to, (size_t)(text_base_name(to) - to));
+    enum err_code code = fsx_mkdirs(parent, 0777, err);
+    if (code == ERR_OK && file->link != NULL) {
+        code = symlink(file->link, to) == 0
+                   ? ERR_OK
+                   : err_set_errno(err, errno, "cannot create '%s'", to);
+    } else if (code == ERR_OK && file->content != NULL) {
+        bool is_linked = is_large(file) && !map_str_has(linked, str_from(file->content))
+                         && link(file->content, to) == 0;
+        map_str_set(linked, str_from(file->content), NULL);
+        code = is_linked ? ERR_OK : fsx_copy_file(file->content, to, err);
+    }
+    for (; strlen(to) > strlen(dir); *strrchr(to, '/') = '\0') {
+        set_date(to, file);
+    }
     return code;
+}
+
+enum err_code snapshot_assemble(const char *dir, trial_files files, struct err *err)
+{
+    AUTO_FREE char *part = mem_printf("%s.part", dir);
+    struct map_str linked = { 0 };
+    /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
+    qsort(files.ptr, files.len, sizeof *files.ptr, in_order_of_assembly);
+    enum err_code code = fsx_remove_tree(part, err);
+    for (size_t i = 0; code == ERR_OK && i < files.len; i++) {
+        code = assemble_file(part, files.ptr[i], &linked, err);
+    }
+    map_str_fini(&linked);
+    return publish(part, dir, code, err);
 }
 
 /* ---- reading ---- */

@@ -20,6 +20,9 @@ struct snapshot_source {
 /* `dir` appears when it is complete. */
 enum err_code
 snapshot_take(const char *dir, struct snapshot_source source, struct err *err) MUST_USE;
+/* The same from files that are anywhere: each has its `content`, or is a `link`. */
+enum err_code
+snapshot_assemble(const char *dir, trial_files files, struct err *err) MUST_USE;
 /* The manifest from which it was taken, with paths into `dir`, which must outlive it.
  */
 struct trial_manifest snapshot_list_files(const char *dir) MUST_USE;

@@ -190,18 +190,32 @@ enum err_code trial_saves_open(struct trial_saves *saves, struct err *err)
 }
 
 /* As after an interrupted rewind, the checkpoint directory is then made to match. */
+static bool begin_import(struct trial_saves *saves, struct err *err)
+{
+    struct saves_marks marks = saves->dir.marks;
+    marks.is_rewinding = true;
+    return fsx_mkdirs(saves->dir.path, 0777, err) == ERR_OK
+           && saves_dir_write_marks(&saves->dir, marks, err) == ERR_OK;
+}
+
+enum err_code trial_saves_import_source(struct trial_saves *saves,
+                                        const struct source_files *files,
+                                        struct err *err)
+{
+    AUTO_FREE char *path = saves_dir_snapshot(&saves->dir, 1);
+    return begin_import(saves, err) ? source_files_snapshot(files, path, err)
+                                    : err->code;
+}
+
 enum err_code trial_saves_import(struct trial_saves *saves,
                                  struct save_archive *archive,
                                  struct err *err)
 {
     AUTO_FREE char *path = saves_dir_snapshot(&saves->dir, 1);
-    struct saves_marks marks = saves->dir.marks;
-    marks.is_rewinding = true;
     archive->snapshot = path;
     archive->checkpoint_dir = saves->dir.roots[PLACE_CHECKPOINT];
-    bool is_done = fsx_mkdirs(saves->dir.path, 0777, err) == ERR_OK
-                   && saves_dir_write_marks(&saves->dir, marks, err) == ERR_OK
-                   && save_archive_unpack(archive, err) == ERR_OK;
+    bool is_done =
+        begin_import(saves, err) && save_archive_unpack(archive, err) == ERR_OK;
     archive->snapshot = NULL;
     return is_done ? ERR_OK : err->code;
 }

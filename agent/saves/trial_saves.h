@@ -7,6 +7,7 @@
 #include "agent/files/work_copy.h"
 #include "agent/saves/archive.h"
 #include "agent/saves/directory.h"
+#include "agent/saves/source_files.h"
 
 struct trial_saves {
     struct saves engine;
@@ -29,6 +30,10 @@ void trial_saves_fini(struct trial_saves *saves);
 enum err_code trial_saves_import(struct trial_saves *saves,
                                  struct save_archive *archive,
                                  struct err *err) MUST_USE;
+/* The same for the files of another trial, if there is no snapshot. */
+enum err_code trial_saves_import_source(struct trial_saves *saves,
+                                        const struct source_files *files,
+                                        struct err *err) MUST_USE;
 /* Takes over from earlier attempts, also one whose agent has died, and sets
  * `engine.start`. */
 enum err_code trial_saves_open(struct trial_saves *saves, struct err *err) MUST_USE;

@@ -45,6 +45,7 @@ static const struct {
     { "trials", "size" },
     { "run_id", "study_number" },
     { "trials", "checkpoint_size" },
+    { "run_id", "continues" },
 };
 
 /* These were added to runs, in whichever list or export they appear. */

@@ -87,11 +87,12 @@ void lineage_add_node(const json_t *node, struct strbuf *out)
 /* Only roles that the kinds of two nodes do not imply are printed. */
 static const char *role_label(const char *role, bool upstream)
 {
-    return strcmp(role, "params") == 0   ? (upstream ? "params from " : "params for ")
-           : strcmp(role, "check") == 0  ? "checked by "
-           : strcmp(role, "parent") == 0 ? "parent "
-           : strcmp(role, "reused") == 0 ? "reused "
-                                         : "";
+    return strcmp(role, "params") == 0     ? (upstream ? "params from " : "params for ")
+           : strcmp(role, "continue") == 0 ? (upstream ? "continues " : "continued by ")
+           : strcmp(role, "check") == 0    ? "checked by "
+           : strcmp(role, "parent") == 0   ? "parent "
+           : strcmp(role, "reused") == 0   ? "reused "
+                                           : "";
 }
 
 void lineage_add_tree(const json_t *subject, bool upstream, struct strbuf *out)

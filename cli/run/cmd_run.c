@@ -13,6 +13,7 @@
 #include "client/plan/plan.h"
 #include "client/project/inputs.h"
 #include "client/project/project_send.h"
+#include "core/spec/spec_continue.h"
 
 /* A local directory is normally used in place, and packed while its trials run. It is
  * packed before the first trial if it is a temporary copy, if other machines run the
@@ -69,8 +70,11 @@ static int run_sweep(const struct opts *opts,
     const char *pool = config.workers.pool;
     struct err err = { 0 };
     bool has_pool = pool != NULL || spec->pools_len > 0;
-    /* New cells may join a matrix that runs elsewhere. */
-    const char *earlier = matrix != NULL ? json_str(matrix->parent, "id") : NULL;
+    /* New cells may join a matrix that runs elsewhere, and trials follow their sources.
+     */
+    const char *earlier = matrix != NULL            ? json_str(matrix->parent, "id")
+                          : spec->continues != NULL ? spec->continues->sweep
+                                                    : NULL;
     bool elsewhere =
         has_pool || (earlier != NULL && place_is_pool(opts, where->home, earlier));
     if (where_prepare_home(where, &err) != ERR_OK

@@ -10,6 +10,7 @@
 #include "cli/io/output.h"
 #include "cli/io/prompt.h"
 #include "client/project/inputs.h"
+#include "client/project/sources.h"
 #include "client/project/spec_load.h"
 #include "client/start/decide.h"
 
@@ -73,10 +74,11 @@ static enum file_wish ask_to_continue(const char *name, const json_t *earlier)
 /* Says how to get back to the work of the sweep before the new one. */
 static void say_why_new(const struct opts *opts,
                         const struct where *where,
-                        const char *source,
+                        const struct start_request *request,
                         const json_t *sweep,
                         const json_t *earlier)
 {
+    const char *source = request->file->source;
     const char *id = json_text(sweep, "id");
     const char *state = json_text(sweep, "state");
     const char *keys = json_text(earlier, "differs");
@@ -85,6 +87,11 @@ static void say_why_new(const struct opts *opts,
     if (opt_given(opts, OPT_QUIET) || strcmp(state, "failed") == 0
         || json_flag(earlier, "is_guess")) {
         return; /* running a failed command again needs no comment */
+    }
+    if (request->spec->continues != NULL
+        && keys[0] != '\0') { /* it has no search to go on */
+        output_say("this is a new sweep, because the last one differs in %s", keys);
+        return;
     }
     if (refusal[0] == '\0') {
         strbuf_adds(&next, "pass --continue next time to keep its results; ");
@@ -184,7 +191,8 @@ enum err_code sweep_file_load(const struct opts *opts,
     if (matrix_out->matrix.len > 0) {
         return choose_for_cells(matrix_out, err);
     }
-    if (spec_file_parse(file, output_say, spec_out, err) != ERR_OK
+    if (sources_pin(file, where, opt_given(opts, OPT_NEW), err) != ERR_OK
+        || spec_file_parse(file, output_say, spec_out, err) != ERR_OK
         || spec_file_warn(file, *spec_out, false, output_say, err) != ERR_OK
         || inputs_pin(file, spec_out, where, err) != ERR_OK) {
         return err->code;
@@ -240,7 +248,7 @@ enum err_code earlier_sweep_choose(const struct opts *opts,
     }
     /* Without its imports, no new sweep is going to start. */
     if (leaves_results && *wish == WISH_NONE && file->imports_error == NULL) {
-        say_why_new(opts, where, file->source, sweep, earlier);
+        say_why_new(opts, where, request, sweep, earlier);
     }
     /* The submission reports refusals: only it knows who owns and runs the sweep. */
     bool tries_edit = decision == FILE_ASK || decision == FILE_REFUSE;

@@ -16,6 +16,7 @@
 #include "client/project/spec_load.h"
 #include "client/start/decide.h"
 #include "core/spec/next_command.h"
+#include "core/spec/spec_continue.h"
 
 bool revision_has_program(const json_t *revision)
 {
@@ -157,6 +158,12 @@ static int start_matrix(const struct opts *opts, struct local_run_config *config
     return place_start(opts, id, config);
 }
 
+/* A sweep that continues another starts in its place. */
+static const char *first_place(const struct sweep_spec *spec)
+{
+    return spec->continues != NULL ? spec->continues->sweep : NULL;
+}
+
 int resume_or_start(const struct opts *opts, struct local_run_config *config)
 {
     if (config->request.matrix != NULL) {
@@ -169,7 +176,7 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
         warn_of_other_home(opts, config);
         spec_file_warn_of_checkpoint(config->request.file, config->request.spec, 0,
                                      output_say);
-        return place_start(opts, NULL, config);
+        return place_start(opts, first_place(config->request.spec), config);
     }
     if (json_object_get(sweep, "matrix") != NULL) { /* which the file no longer is */
         config->request.wish = WISH_NEW;
@@ -196,10 +203,14 @@ int resume_or_start(const struct opts *opts, struct local_run_config *config)
     if (config->request.wish != WISH_NEW) {
         restore_environment(config->home, name, config->request.wish != WISH_CONTINUE);
     }
-    if (starts_new && !config->workers.attachment.has_pool) {
+    const char *first = first_place(config->request.spec);
+    if (starts_new && first == NULL && !config->workers.attachment.has_pool) {
         place_warn_of_earlier(opts, config->home, name);
     }
-    return place_start(opts, starts_new || decision == FILE_NOTHING ? NULL : name,
+    return place_start(opts,
+                       starts_new                 ? first
+                       : decision == FILE_NOTHING ? NULL
+                                                  : name,
                        config);
 }
 

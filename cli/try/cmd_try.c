@@ -15,7 +15,9 @@
 #include "client/project/inputs.h"
 #include "client/project/matrix_file.h"
 #include "client/project/project_send.h"
+#include "client/project/sources.h"
 #include "client/project/spec_load.h"
+#include "core/spec/spec_continue.h"
 
 static enum err_code
 read_file(struct try_sweep *sweep, const struct opts *opts, struct err *err)
@@ -23,10 +25,17 @@ read_file(struct try_sweep *sweep, const struct opts *opts, struct err *err)
     where_resolve(opts, &sweep->where);
     if (sweep_option_read(opts, &sweep->file, err) != ERR_OK
         || matrix_file_use_first(&sweep->file, output_say, err) != ERR_OK
+        || sources_pin(&sweep->file, &sweep->where, false, err) != ERR_OK
         || spec_file_parse(&sweep->file, output_say, &sweep->spec, err) != ERR_OK
         || spec_file_warn(&sweep->file, sweep->spec, true, output_say, err) != ERR_OK
         || inputs_pin(&sweep->file, &sweep->spec, &sweep->where, err) != ERR_OK) {
         return err->code;
+    }
+    if (spec_source_of_files(sweep->spec, 0) != NULL) {
+        return err_set(
+            err, ERR_USAGE,
+            "a trial that continues another needs its stored files, so it cannot be "
+            "tried outside a sweep; run the file with --set continue.best=1");
     }
     spec_file_warn_of_checkpoint(&sweep->file, sweep->spec, 0, output_say);
     sweep->x = mem_alloc_array(sweep->spec->space->len, sizeof *sweep->x);

@@ -56,6 +56,9 @@ enum err_code run_origins_find(struct look *look,
 /* Of a response of `show`. Borrowed; NULL if the trial has not run. */
 const json_t *trial_last_attempt(const json_t *trial);
 
+/* Its `params` without those that the program has logged. Owned. */
+json_t *trial_chosen_params(const json_t *trial);
+
 /* The revision of the sweep file that the trial's last attempt ran with. Owned. */
 json_t *trial_revision(const json_t *revisions, const json_t *trial);
 

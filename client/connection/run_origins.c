@@ -120,3 +120,15 @@ json_t *trial_revision(const json_t *revisions, const json_t *trial)
     }
     return json_incref(found);
 }
+
+json_t *trial_chosen_params(const json_t *trial)
+{
+    json_t *params = json_copy(json_object_get(trial, "params"));
+    const json_t *logged = json_object_get(trial, "logged_params");
+    for (size_t i = 0; i < json_array_size(logged); i++) {
+        IGNORE_ERR(
+            json_object_del(params, json_string_value(json_array_get(logged, i))),
+            "it is there");
+    }
+    return params;
+}

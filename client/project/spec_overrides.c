@@ -439,6 +439,13 @@ static bool is_yaml_map(const struct strbuf *text)
            && root->kind == YAML_MAP;
 }
 
+static bool has_key(const char *text, const char *key)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    return yaml_parse(text, strlen(text), "", &root, NULL) == ERR_OK
+           && yaml_get(root, key) != NULL;
+}
+
 enum err_code spec_file_read_with(const char *path,
                                   const struct spec_overrides *overrides,
                                   struct spec_file *out,
@@ -475,7 +482,9 @@ enum err_code spec_file_read_with(const char *path,
     AUTO_FREE char *plain_source = mem_strdup(path);
     struct spec_file plain = file;
     plain.source = plain_source;
-    if (check_text(&plain, file.text, &fault) != ERR_OK) {
+    /* A file with `continue` is incomplete until its sources are known. */
+    if (!has_key(file.text, "continue")
+        && check_text(&plain, file.text, &fault) != ERR_OK) {
         return explain_fault(&plain, strbuf_cstr(&original), overrides, &fault, err);
     }
     warn_of_new_params(strbuf_cstr(&original), text, overrides);

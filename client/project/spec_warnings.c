@@ -14,6 +14,7 @@
 #include "core/spec/guess.h"
 #include "core/spec/input_spec.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_read.h"
 #include "core/spec/spec_warnings.h"
 #include "package/show.h"
@@ -133,7 +134,8 @@ static void warn_of_unused_params(const struct spec_file *file,
                                   warn_fn *warn)
 {
     if (spec->command == NULL || spec->config != NULL || spec->wandb != NULL
-        || spec->space->open || space_size(spec->space) == 1) {
+        || spec->space->open || space_size(spec->space) == 1
+        || spec->continues != NULL) {
         return;
     }
     for (size_t i = 0; i < spec->space->len; i++) {
@@ -271,8 +273,11 @@ void spec_file_warn_of_checkpoint(const struct spec_file *file,
     AUTO_FREE char *directory = project_workdir(&spec->project, top);
     struct resume_faults faults = find_faults(spec->command, directory);
     AUTO_FREE char *path = faults.leftover;
-    if (faults.repeats_epochs && spec->run.checkpoint != CHECKPOINT_NONE
-        && spec->run.epochs == 0 && spec->run.epochs_param == 0) {
+    if (faults.repeats_epochs && spec_source_of_files(spec, 0) != NULL) {
+        warn("warning: the program trains all its epochs again when it resumes, so it "
+             "adds them to those that a trial has, and again after each interruption");
+    } else if (faults.repeats_epochs && spec->run.checkpoint != CHECKPOINT_NONE
+               && spec->run.epochs == 0 && spec->run.epochs_param == 0) {
         warn("warning: the program trains all its epochs again when it resumes, so an "
              "interrupted trial would train too long: set run.epochs to their number");
     }

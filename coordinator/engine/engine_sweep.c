@@ -347,7 +347,7 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
         if (!sweep_is_used_up(engine, sweep, &end)) {
             return;
         }
-    } else if (sweep_wants(engine, sweep) == 0 && sweep->exhausted
+    } else if (sweep_wants(engine, sweep) == 0 && sweep_is_exhausted(sweep)
                && !sweep_goes_on(sweep)) {
         end = SWEEP_END_TRIED;
     }

@@ -88,6 +88,9 @@ static json_t *sweep_json(const struct explanation *found)
                  json_pack("{sssf}", "parameter", spec->fidelity.name, "full",
                            spec->fidelity.full));
     }
+    if (spec->continues != NULL) {
+        json_put_bool(object, "continues", true);
+    }
     json_put_bool(object, "ask_tell", spec->command == NULL);
     json_put_str(object, "sampler", spec->sampler->name);
     json_put(object, "seed", json_integer((json_int_t)spec->seed));

@@ -21,6 +21,10 @@ static char *extend(const struct sweep_standing *sweep)
     if (sweep->spec->once) {
         return mem_printf("winnow reproduce %s/0", ref);
     }
+    if (sweep->spec->continues != NULL
+        && (sweep->end == SWEEP_END_NONE || sweep->end == SWEEP_END_TRIED)) {
+        return mem_printf("winnow continue %s", ref);
+    }
     switch (sweep->end) {
     case SWEEP_END_TRIALS:
         return mem_printf("winnow edit %s%s --set budget.trials=%llu", ref, resume,

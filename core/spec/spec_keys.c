@@ -6,6 +6,7 @@
 
 #include "core/spec/input_spec.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_sections.h"
 #include "core/spec/spec_space.h"
 #include "core/spec/table_options.h"

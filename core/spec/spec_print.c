@@ -264,9 +264,10 @@ void sweep_spec_print_point(const struct space *space,
 
 void sweep_spec_print_enqueue(const struct sweep_spec *spec, struct strbuf *out)
 {
-    if (spec->enqueued_len > 0) {
-        strbuf_adds(out, "enqueue:\n");
+    if (spec->enqueued_len == 0 || spec->continues != NULL) {
+        return;
     }
+    strbuf_adds(out, "enqueue:\n");
     for (size_t i = 0; i < spec->enqueued_len; i++) {
         strbuf_adds(out, "  - ");
         sweep_spec_print_point(spec->space, &spec->enqueued[i * spec->space->len], out);

@@ -3,6 +3,7 @@
 #include "core/spec/spec_sections.h"
 
 #include "base/compiler.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_facts.h"
 #include "core/spec/spec_seeds.h"
 
@@ -95,10 +96,12 @@ void spec_print_repeats(const struct sweep_spec *spec, struct strbuf *out)
 
 uint32_t spec_run_seed(const struct sweep_spec *spec, uint32_t number)
 {
-    if (spec->seeds_len == 0) {
-        return seed_of_run(spec->seed, number);
-    }
+    const struct trial_source *source = spec_source(spec, number);
     uint32_t run = run_of_number(number).run;
+    if (spec->seeds_len == 0) {
+        return source != NULL && run == 1 ? source->seed
+                                          : seed_of_run(spec->seed, number);
+    }
     uint32_t at = run < spec->seeds_len ? run : spec->seeds_len;
     uint32_t seed = spec->seeds[at - 1];
     while (at < run) {
@@ -120,7 +123,10 @@ uint32_t spec_text_run_seed(const char *text, uint32_t number, bool *listed_out)
     AUTO_YAML struct yaml_node *root = NULL;
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader reader = { .source = "", .faults = &faults };
-    struct sweep_spec spec = { .seed = sweep_facts_of(text).seed };
+    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
+    IGNORE_ERR(continue_spec_of_text(text, "", &continues, NULL), "it was accepted");
+    struct sweep_spec spec = { .seed = sweep_facts_of(text).seed,
+                               .continues = continues };
     if (yaml_parse_aliases(text, strlen(text), "", &root, NULL) == ERR_OK) {
         read_seeds(spec_item(&reader, spec_find(root, "repeats.seeds"), "seeds"),
                    &spec);

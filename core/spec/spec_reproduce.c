@@ -7,6 +7,7 @@
 
 #include "base/yaml.h"
 #include "core/record.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_keys.h"
 #include "core/spec/spec_seeds.h"
 #include "core/spec/spec_set.h"
@@ -35,6 +36,10 @@ uint32_t spec_number_for_program(const struct sweep_spec *spec, uint32_t number)
 {
     struct run_of of = run_of_number(number);
     uint64_t original = 0;
+    const struct trial_source *source = spec_source_of_files(spec, number);
+    if (source != NULL && source->number < RUNS_TRIALS_MAX) {
+        return run_number(source->number, of.run); /* its files may be named after it */
+    }
     for (size_t i = 0; i < spec->tags_len && of.trial == 0; i++) {
         if (strcmp(spec->tags[i].key, TAG_TRIAL) == 0
             && num_parse_u64(str_from(spec->tags[i].value), &original) == ERR_OK
@@ -79,6 +84,31 @@ static char *seeds_to_run(const struct spec_reproduce *of, uint32_t seed)
     return strbuf_take(&list);
 }
 
+/* A trial with a source has its point there, instead of in `enqueue`. */
+static enum err_code keep_source(const struct spec_reproduce *of,
+                                 uint32_t seed,
+                                 char **text,
+                                 struct err *err)
+{
+    AUTO_YAML struct yaml_node *root = NULL;
+    AUTO_STRBUF struct strbuf entry = STRBUF_INIT(YAML_BYTES_MAX);
+    uint32_t trial = run_of_number(of->number).trial;
+    const struct yaml_node *points =
+        yaml_parse(of->text, strlen(of->text), "", &root, NULL) == ERR_OK
+            ? spec_find(root, "continue.points")
+            : NULL;
+    if (points == NULL || trial >= points->len) {
+        return ERR_OK;
+    }
+    spec_print_flow(points->items[trial], &entry);
+    AUTO_FREE char *list = mem_printf("[%s]", strbuf_cstr(&entry));
+    AUTO_FREE char *own_seed = mem_printf("%" PRIu32, seed);
+    return spec_text_replace(text, "enqueue", NULL, err) == ERR_OK
+                   && spec_text_replace(text, "continue.points", list, err) == ERR_OK
+               ? spec_text_replace(text, "continue.points.0.seed", own_seed, err)
+               : err->code;
+}
+
 enum err_code
 spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err)
 {
@@ -106,14 +136,21 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     for (size_t i = 0; i < ARRAY_LEN(changes) && code == ERR_OK; i++) {
         code = spec_text_replace(&text, changes[i].key, changes[i].value, err);
     }
+    code = code == ERR_OK ? keep_source(of, seed, &text, err) : code;
     AUTO_FREE char *seeds = listed ? seeds_to_run(of, seed) : NULL;
     if (code == ERR_OK && seeds != NULL) {
         code = spec_text_replace(&text, "repeats.seeds", seeds, err);
     }
     if (code == ERR_OK) {
         const struct spec_key_names dropped = spec_keys_with(KEY_NOT_REPRODUCED);
+        AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
+        IGNORE_ERR(continue_spec_of_text(text, "", &continues, NULL),
+                   "it was accepted");
         for (size_t i = 0; i < dropped.len; i++) {
-            IGNORE_ERR(spec_text_replace(&text, dropped.ptr[i], NULL, NULL),
+            /* A trial with a source resumes even in its first attempt. */
+            IGNORE_ERR((continues == NULL
+                        || !str_starts(str_from(dropped.ptr[i]), STR_LIT("run.resume")))
+                           && spec_text_replace(&text, dropped.ptr[i], NULL, NULL),
                        "the file does not have the key");
         }
         IGNORE_ERR(spec_text_replace(&text, "tags." TAG_STEP_KEY, NULL, NULL),

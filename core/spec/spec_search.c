@@ -186,7 +186,7 @@ check_point(struct spec_item item, const struct space *space, const double *x)
     UNREACHABLE();
 }
 
-static void read_point(struct spec_item item, const struct space *space, double *x)
+void spec_read_point(struct spec_item item, const struct space *space, double *x)
 {
     AUTO_VEC VEC(const char *) names = { 0 };
     size_t faults = item.r->faults->len;
@@ -221,7 +221,7 @@ void spec_read_enqueue(struct spec_item item, struct sweep_spec *spec)
     spec->enqueued_len = item.node->len;
     spec->enqueued = mem_alloc_array(item.node->len * space->len, sizeof(double));
     for (size_t i = 0; i < item.node->len; i++) {
-        read_point(spec_at(item, item.node->items[i]), space,
-                   &spec->enqueued[i * space->len]);
+        spec_read_point(spec_at(item, item.node->items[i]), space,
+                        &spec->enqueued[i * space->len]);
     }
 }

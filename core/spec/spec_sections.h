@@ -94,6 +94,7 @@ void spec_read_search(struct spec_item item,
                       struct sweep_spec *spec);
 /* The points of `enqueue`; likewise. */
 void spec_read_enqueue(struct spec_item item, struct sweep_spec *spec);
+void spec_read_point(struct spec_item item, const struct space *space, double *x);
 /* The seed of a sweep with this name and no `search.seed`. */
 uint64_t spec_default_seed(const char *name);
 

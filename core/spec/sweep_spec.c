@@ -15,6 +15,7 @@
 #include "core/spec/pool_spec.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_schema.h"
 #include "core/spec/spec_secret.h"
 #include "core/spec/spec_sections.h"
@@ -180,7 +181,7 @@ static void check_bound(struct spec_item root,
     struct spec_item budget = spec_get(root, "budget");
     if (!input->command_optional && spec->budget.trials == 0
         && spec->budget.time_ms == 0 && spec->budget.patience.trials == 0
-        && spec->sampler->count == NULL) {
+        && spec->sampler->count == NULL && spec->continues == NULL) {
         spec_fail(budget.node != NULL ? budget : root,
                   "the sweep would never finish: add 'budget.trials', 'budget.time', "
                   "'budget.patience' or 'search: {sampler: grid}'");
@@ -403,6 +404,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     }
     spec_files_fini(spec);
     secrets_free(spec);
+    continue_spec_cleanup(&spec->continues);
     command_destroy(spec->command);
     config_spec_destroy(spec->config);
     wandb_spec_destroy(spec->wandb);
@@ -495,7 +497,9 @@ bool sweep_spec_stops(const struct sweep_spec *spec)
 
 uint64_t sweep_spec_trials(const struct sweep_spec *spec)
 {
-    uint64_t offered = spec->sampler->count != NULL ? trials_counted(spec) : 0;
+    uint64_t offered = spec->continues != NULL        ? spec->enqueued_len
+                       : spec->sampler->count != NULL ? trials_counted(spec)
+                                                      : 0;
     uint64_t wanted = spec->budget.trials;
     uint64_t points = spec->avoid_duplicates ? space_size(spec->space) : 0;
     if (points != 0 && offered == 0) {

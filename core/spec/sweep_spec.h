@@ -264,6 +264,7 @@ struct agent_need {
 };
 
 struct config_spec;
+struct continue_spec;
 struct input_spec;
 struct input_list {
     struct input_spec *ptr;
@@ -322,6 +323,7 @@ struct sweep_spec {
     double *enqueued; /* points to try first, enqueued_len rows of space->len */
     size_t enqueued_len;
     double *guess; /* the point of the parameters' guesses (guess.c); NULL: none */
+    struct continue_spec *continues; /* `continue`; NULL: none */
     struct import_source *imports;
     size_t imports_len;
     struct tag *tags;

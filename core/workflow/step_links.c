@@ -272,6 +272,28 @@ static bool read_source(const struct workflow *workflow,
     return true;
 }
 
+/* `continue.sweep`, with or without the workflow's name. */
+static void link_continued(const struct workflow *workflow,
+                           struct step *step,
+                           struct spec_item item)
+{
+    struct err problem = { 0 };
+    const char *name = NULL;
+    if (!spec_text(item, &name)) {
+        return;
+    }
+    if (workflow->name != NULL && text_has_head(name, workflow->name, '.')) {
+        name += strlen(workflow->name) + 1;
+    }
+    if (workflow_need(workflow, name, &step->source, &problem) != ERR_OK) {
+        spec_fail(item, "%s", problem.msg);
+    } else if (workflow->steps[step->source].kind == STEP_CHECK) {
+        spec_fail(item, "step '%s' is a check, which has no trials to continue", name);
+    } else {
+        add_need(step, step->source);
+    }
+}
+
 /* `import: {sweep: WORKFLOW.STEP}` needs the result of that step. */
 static void link_imports(const struct workflow *workflow, struct step *step)
 {
@@ -309,6 +331,7 @@ static void link_step(const struct workflow *workflow,
         scan_values(workflow, step, item);
         scan_params(workflow, step, item);
     }
+    link_continued(workflow, step, spec_get(spec_get(item, "continue"), "sweep"));
     if (workflow->name != NULL) {
         link_imports(workflow, step);
     }

@@ -4,8 +4,10 @@
 #include "core/workflow/workflow.h"
 
 #include "base/base.h"
+#include "base/json_reader.h"
 #include "core/record.h"
 #include "core/spec/input_spec.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_locate.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/spec_space.h"
@@ -208,6 +210,23 @@ static bool needs_default_code(const struct yaml_node *own,
                || is_packaged);
 }
 
+/* NOLINTBEGIN(misc-no-recursion): steps form no cycle */
+
+/* Names the source's sweep, or for validation adds its parameters. */
+static void link_to_source(const struct workflow *workflow,
+                           size_t source,
+                           json_t *const *results,
+                           char **text)
+{
+    AUTO_FREE char *given =
+        results != NULL ? mem_printf("'%s'", json_text(results[source], "sweep_id"))
+                        : step_text(workflow, source, NULL);
+    struct err err = { 0 };
+    IGNORE_ERR(results != NULL ? spec_text_replace(text, "continue.sweep", given, &err)
+                               : continue_text_inherit(text, given, &err),
+               "parsing the text reports it");
+}
+
 char *step_text(const struct workflow *workflow, size_t step, json_t *const *results)
 {
     AUTO_STRBUF struct strbuf out = STRBUF_INIT(SIZE_MAX / 2);
@@ -238,8 +257,14 @@ char *step_text(const struct workflow *workflow, size_t step, json_t *const *res
         put_input(workflow, &self->inputs.ptr[i], results, &out);
         strbuf_adds(&out, i + 1 == self->inputs.len ? "}\n" : "");
     }
-    return strbuf_take(&out);
+    char *text = strbuf_take(&out);
+    if (self->kind == STEP_SWEEP && self->source != NO_STEP) {
+        link_to_source(workflow, self->source, results, &text);
+    }
+    return text;
 }
+
+/* NOLINTEND(misc-no-recursion) */
 
 /* ---- positions ---- */
 

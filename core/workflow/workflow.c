@@ -65,7 +65,10 @@ const struct yaml_node *workflow_shared(const struct workflow *workflow,
     bool replaced = str_starts(str_from(key), STR_LIT("objective"))
                     && (yaml_get(step->node, "objective") != NULL
                         || yaml_get(step->node, "objectives") != NULL);
-    bool applies = text_is_one_of(key, shared.ptr, shared.len);
+    static const char *const of_search[] = { "search", "stop", "budget", "repeats" };
+    bool applies = text_is_one_of(key, shared.ptr, shared.len)
+                   && (yaml_get(step->node, "continue") == NULL
+                       || !text_is_one_of(key, of_search, ARRAY_LEN(of_search)));
     return applies && !replaced ? yaml_get(workflow->root, key) : NULL;
 }
 
@@ -167,11 +170,12 @@ static void read_step(const struct workflow *workflow,
         return;
     }
     bool has_space = yaml_get(step->node, "space") != NULL;
+    bool continues = yaml_get(step->node, "continue") != NULL;
     bool refits = params.node != NULL && params.node->kind == YAML_SCALAR;
-    step->kind = check.node != NULL ? STEP_CHECK
-                 : refits           ? STEP_REFIT
-                 : has_space        ? STEP_SWEEP
-                                    : STEP_COMMAND;
+    step->kind = check.node != NULL       ? STEP_CHECK
+                 : refits                 ? STEP_REFIT
+                 : has_space || continues ? STEP_SWEEP
+                                          : STEP_COMMAND;
     step->cache = true;
     spec_bool(spec_item(r, yaml_get(workflow->root, "cache"), "cache"), &step->cache);
     spec_bool(spec_get(item, "cache"), &step->cache);
@@ -180,9 +184,9 @@ static void read_step(const struct workflow *workflow,
                   step->name);
     } else if (check.node != NULL) {
         read_check(check, step);
-    } else if (refits && has_space) {
-        spec_fail(params, "step '%s' has both 'params: STEP' and 'space'; remove one",
-                  step->name);
+    } else if (refits && (has_space || continues)) {
+        spec_fail(params, "step '%s' has both 'params: STEP' and '%s'; remove one",
+                  step->name, has_space ? "space" : "continue");
     } else if (yaml_get(step->node, "command") == NULL
                && yaml_get(step->node, "project") == NULL
                && yaml_get(workflow->root, "project") == NULL) {

@@ -68,7 +68,7 @@ struct step {
     bool cache;
     VEC(size_t) needs;             /* distinct, and all before this step */
     VEC(struct step_input) inputs; /* a check has one: its data */
-    size_t source;                 /* the step in `params` or `check.model`, if any */
+    size_t source;                 /* in `params`, `continue` or `check.model` */
     json_t *check;                 /* `check`, for workflow/check_step.c; else NULL */
     VEC(char *) outputs;
     const struct yaml_node *key, *node; /* its name and definition in the file */

@@ -142,6 +142,14 @@ char *metric_names_save(const struct metric_names *names, bool ended)
     return json_object_size(state) > 0 ? json_dump_line(state) : NULL;
 }
 
+char *metric_state_counting_from(const char *metric, int64_t step)
+{
+    AUTO_JSON json_t *state = json_object();
+    put_member(state, "counts", metric, json_integer(step));
+    json_put_bool(state, "ended", true);
+    return json_dump_line(state);
+}
+
 /* ---- resuming ---- */
 
 /* The file is next to the program's, so its numbers are checked. */

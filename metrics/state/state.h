@@ -298,6 +298,9 @@ void metric_names_share(struct metric_names *names, struct series_history *histo
 /* The state that a resumed attempt needs to continue the steps and series, as JSON
  * (mem_free); NULL: it needs none. `ended`: no more points follow. */
 char *metric_names_save(const struct metric_names *names, bool ended);
+/* A state in which values of the metric that have no step are counted from `step` on.
+ */
+char *metric_state_counting_from(const char *metric, int64_t step) MUST_USE;
 /* Whether that state has changed since the last call. */
 bool metric_names_take_change(struct metric_names *names);
 /* The same for the last steps in it, which is true at most every few seconds. */

@@ -29,6 +29,7 @@ enum trial_column {
     COL_RUNS,
     COL_SPREAD,
     COL_STUDY_NUMBER,
+    COL_SOURCE,
 };
 
 static const char *state_text(int64_t state)
@@ -97,6 +98,7 @@ static void push_trial(struct store_reader *reader, struct stmt *row, json_t *ar
     json_push(array, trial);
     json_put_i64(trial, "number", col_i64(row, COL_NUMBER));
     put_col_i64(trial, "study_number", row, COL_STUDY_NUMBER);
+    put_col_text(trial, "continues", row, COL_SOURCE);
     json_put_str(trial, "state", state_text(col_i64(row, COL_STATE)));
     put_interrupted(reader, trial, col_u64(row, COL_RUN));
     uint32_t phase = col_u32(row, COL_PHASE);

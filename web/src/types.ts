@@ -62,6 +62,8 @@ export interface Trial {
   number: number;
   /** Its number in an Optuna study, if that differs. */
   study_number?: number;
+  /** The name of the trial that it started from. */
+  continues?: string;
   /** Only of logged runs. */
   name?: string;
   /** What a user has renamed a trial to. */

@@ -22,6 +22,8 @@ struct snapshot snapshot_before(const struct saves *saves, uint64_t number);
 struct snapshot snapshot_newest(const struct saves *saves);
 /* The one to resume from, after the failures so far. */
 uint64_t snapshot_choose(const struct saves *saves);
+/* The program has failed with each of them. */
+bool snapshots_are_used_up(const struct saves *saves);
 
 /* Of the files in `saves->rollback`. */
 struct saves_action snapshot_action(const struct saves *saves, uint64_t copy_bytes_max);

@@ -122,6 +122,7 @@ enum saves_notice {
     SAVES_NOTICE_STARTED_OVER,
     SAVES_NOTICE_REPEATED_ROWS,
     SAVES_NOTICE_LOST_BEST,
+    SAVES_NOTICE_IGNORED_SOURCE,
     SAVES_NOTICE_NR
 };
 
@@ -159,6 +160,7 @@ struct saves_config {
     VEC(const char *)
     metric_files; /* patterns of their base names; the engine frees the list */
     bool needs_latest;
+    bool needs_files;  /* it continues another trial, so it never starts without any */
     bool checks_steps; /* the sweep's rules allow going back for a skipped step */
     bool has_objective, keeps_best;
     bool is_output_dir; /* the checkpoint directory also gets logs */

@@ -48,6 +48,9 @@ static void go_back(struct saves *saves, uint64_t from)
 static void fall_back(struct saves *saves)
 {
     saves->marks.failures = saves->start.snapshot > 0 ? saves->marks.failures + 1 : 0;
+    if (saves->config.needs_files && snapshots_are_used_up(saves)) {
+        saves->marks.failures = 0;
+    }
     saves->restart =
         saves->marks.failures > 0 ? SAVES_RESTART_FALLBACK : SAVES_RESTART_NONE;
     begin_rewind(saves);

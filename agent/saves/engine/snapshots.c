@@ -25,15 +25,29 @@ struct snapshot snapshot_newest(const struct saves *saves)
 
 /* The newest one, then older ones, then none. The newest one gets a second try if that
  * can omit open files, or if it is the only one: the failure may have another cause. */
+static size_t count_rejected(const struct saves *saves)
+{
+    struct save_summary summary = save_summary_of(snapshot_newest(saves).listing.files);
+    bool has_second_try =
+        summary.has_open || (saves->snapshots.len == 1 && summary.work_bytes > 0);
+    return saves->marks.failures - (saves->marks.failures > 0 && has_second_try);
+}
+
+bool snapshots_are_used_up(const struct saves *saves)
+{
+    return count_rejected(saves) >= saves->snapshots.len;
+}
+
 uint64_t snapshot_choose(const struct saves *saves)
 {
-    size_t len = saves->snapshots.len;
-    struct listing newest = snapshot_newest(saves).listing;
-    struct save_summary summary = save_summary_of(newest.files);
-    bool has_second_try = summary.has_open || (len == 1 && summary.work_bytes > 0);
-    size_t back = saves->marks.failures - (saves->marks.failures > 0 && has_second_try);
-    bool is_empty = back == 0 && newest.files.len == 0 && !newest.is_incomplete;
-    return back < len && !is_empty ? saves->snapshots.ptr[len - 1 - back].number : 0;
+    struct snapshot newest = snapshot_newest(saves);
+    if (snapshots_are_used_up(saves)) {
+        return saves->config.needs_files ? newest.number : 0;
+    }
+    size_t back = count_rejected(saves);
+    bool is_empty =
+        back == 0 && newest.listing.files.len == 0 && !newest.listing.is_incomplete;
+    return is_empty ? 0 : saves->snapshots.ptr[saves->snapshots.len - 1 - back].number;
 }
 
 struct saves_action snapshot_action(const struct saves *saves, uint64_t copy_bytes_max)

@@ -13,8 +13,9 @@ seed_in_file(const struct trial *run, const struct sweep_spec *spec, uint32_t po
     uint32_t trial = run_of_number(run->number).trial;
     uint32_t number = run_number(trial, trial < RUNS_TRIALS_MAX ? position : 1);
     /* An edit of `search.seed` must not remove runs. */
-    return spec->seeds_len > 0 ? spec_run_seed(spec, number)
-                               : seed_of_run(run->revision->spec->seed, number);
+    return spec->seeds_len > 0 || (spec->continues != NULL && position == 1)
+               ? spec_run_seed(spec, number)
+               : seed_of_run(run->revision->spec->seed, number);
 }
 
 bool file_has_seed(const struct trial *run,

@@ -6,6 +6,7 @@
 #include "base/base.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "core/spec/input_spec.h"
+#include "core/spec/spec_continue.h"
 #include "core/step_tags.h"
 
 enum err_code data_check_pinned(const struct sweep_spec *spec, struct err *err)
@@ -19,7 +20,11 @@ enum err_code data_check_pinned(const struct sweep_spec *spec, struct err *err)
                 spec->inputs.ptr[i].name);
         }
     }
-    return ERR_OK;
+    return spec->continues != NULL && spec->continues->sources.len == 0
+               ? err_set(err, ERR_INVALID,
+                         "the trials of 'continue' have not been chosen; send the file "
+                         "with winnow run or submit")
+               : ERR_OK;
 }
 
 /* The first input of `a` that `b` lacks or has in another version. Programs choose a

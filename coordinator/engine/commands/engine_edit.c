@@ -354,6 +354,7 @@ emit_edited(struct engine *engine, const struct edit *edit, struct effects *effe
     AUTO_FREE struct trial **best = keep_best_now(sweep, &len);
     engine_emit(engine, effects, &record);
     keep_decide_again(engine, sweep, best, len, effects);
+    kept_files_edited(engine, sweep, &edit->was->keep_files, effects);
     if (sweep_registers(sweep)) { /* one that is over has another best model */
         sweep_activate(engine, sweep);
     }
@@ -390,7 +391,7 @@ runs_again(const struct engine *engine, const struct edit *edit, bool resumes)
            || (edit->budget && !tried);
 }
 
-/* Cells of a grid that were cancelled when the sweep ended would never come again,
+/* Cells of a grid and trials with a source would never come again once cancelled,
  * trials with a checkpoint would lose their progress, and a sweep of a matrix would
  * have other points than its rivals. */
 static void requeue_cancelled(struct engine *engine,
@@ -398,12 +399,17 @@ static void requeue_cancelled(struct engine *engine,
                               const char *cause,
                               struct effects *effects)
 {
-    for (size_t i = 0; i < sweep->trials.len && sweep_wants(engine, sweep) > 0; i++) {
+    bool has_sources = sweep->spec->continues != NULL;
+    for (size_t i = 0;
+         i < sweep->trials.len
+         && (has_sources ? sweep_budget_left(sweep) : sweep_wants(engine, sweep)) > 0;
+         i++) {
         const struct trial *trial = sweep->trials.ptr[i];
         bool continues = trial->cut_by_stop && trial->of == NULL
                          && (trial_has_checkpoint(trial) || sweep->matrix != NULL);
         if (trial->state == TRIAL_CANCELLED && trial->outside == 0 && !trial->replaced
-            && !trial->stopped_alone && (enumerates(sweep->spec) || continues)) {
+            && !trial->stopped_alone
+            && (enumerates(sweep->spec) || has_sources || continues)) {
             engine_queue_again(engine, trial, REQUEUE_AUTOMATIC, cause, effects);
         }
     }

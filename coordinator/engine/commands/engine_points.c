@@ -474,6 +474,12 @@ void engine_on_points(struct engine *engine,
     if (code == ERR_OK && !json_is_array(list)) {
         code = err_set(&err, ERR_INVALID, "points: expected an array");
     }
+    if (code == ERR_OK && sweep->spec->continues != NULL) {
+        code = err_set(&err, ERR_STATE,
+                       "sweep '%s' has only the trials of 'continue'; start another "
+                       "with winnow continue",
+                       sweep->spec->name);
+    }
     if (code == ERR_OK) {
         code = steer->verb == STEER_ENQUEUE
                    ? on_enqueue(engine, sweep, event, list, effects, &err)

@@ -24,6 +24,7 @@
 #include "core/spec/command.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_config.h"
+#include "core/spec/spec_continue.h"
 
 /* ---- what is known ---- */
 
@@ -428,6 +429,25 @@ static size_t print_params(const struct space *space,
     return len;
 }
 
+static void tag_source(struct engine *engine,
+                       const struct sweep *sweep,
+                       const struct record *created,
+                       struct effects *effects)
+{
+    const struct trial_source *source = spec_source(sweep->spec, created->key.trial);
+    if (source != NULL) {
+        const struct rec_note tags[] = {
+            { NOTE_TAG, TAG_SOURCE, .value = source->name },
+            { NOTE_TAG, TAG_SOURCE_RUN, .value = source->run }
+        };
+        struct record record = { .kind = REC_NOTES,
+                                 .key = created->key,
+                                 .run_key = created->run_key,
+                                 .as.notes = { tags, ARRAY_LEN(tags) } };
+        engine_emit(engine, effects, &record);
+    }
+}
+
 void engine_create_trial(struct engine *engine,
                          struct sweep *sweep,
                          struct new_trial made,
@@ -458,6 +478,7 @@ void engine_create_trial(struct engine *engine,
     };
     record.as.trial_created.params_len = print_params(space, made.x, params, &texts);
     engine_emit(engine, effects, &record);
+    tag_source(engine, sweep, &record, effects);
 }
 
 void engine_on_suggested(struct engine *engine,

@@ -38,6 +38,11 @@
 
 /* ---- what a sweep wants ---- */
 
+bool sweep_is_exhausted(const struct sweep *sweep)
+{
+    return sweep->exhausted || sweep->spec->continues != NULL;
+}
+
 uint32_t sweep_enqueued_left(const struct sweep *sweep)
 {
     return (uint32_t)(sweep->spec->enqueued_len - sweep->enqueued_used);
@@ -59,7 +64,7 @@ uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep)
         || sweep->only_requested || sweep_has_gpu_backlog(sweep)) {
         return 0;
     }
-    uint64_t most = sweep->exhausted ? sweep_enqueued_left(sweep) : UINT64_MAX;
+    uint64_t most = sweep_is_exhausted(sweep) ? sweep_enqueued_left(sweep) : UINT64_MAX;
     return min_u64(sweep_budget_left(sweep), most);
 }
 
@@ -732,7 +737,8 @@ static void
 ask_sampler(struct engine *engine, struct sweep *sweep, struct effects *effects)
 {
     outdated_warn_unused(engine, sweep, effects);
-    if (sweep->suggesting || sweep->exhausted || sweep_enqueued_left(sweep) > 0) {
+    if (sweep->suggesting || sweep_is_exhausted(sweep)
+        || sweep_enqueued_left(sweep) > 0) {
         return;
     }
     uint64_t n = queue_lacks(engine, sweep);

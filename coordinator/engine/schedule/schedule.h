@@ -359,6 +359,8 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects);
 void engine_forget_sent(const struct attempt *attempt);
 /* Trials that may still be created under the sweep's budget now. */
 uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);
+/* Its sampler has no more points, or is never asked. */
+bool sweep_is_exhausted(const struct sweep *sweep);
 /* The number of points that the user listed and that have not become trials yet. */
 uint32_t sweep_enqueued_left(const struct sweep *sweep);
 /* Trials that `budget.trials` still allows to be created; UINT64_MAX: it is not set. */

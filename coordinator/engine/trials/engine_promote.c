@@ -133,7 +133,7 @@ static bool is_idle_without_result(const struct sweep *sweep)
 static bool has_started_last_trial(const struct sweep *sweep)
 {
     return sweep_budget_left(sweep) == 0
-           || (sweep->exhausted && sweep_enqueued_left(sweep) == 0)
+           || (sweep_is_exhausted(sweep) && sweep_enqueued_left(sweep) == 0)
            || improve_has_ended(&sweep->improved, sweep_compared(sweep),
                                 &sweep->spec->budget.patience);
 }

@@ -4,6 +4,7 @@
 #include "coordinator/engine/trials/trials.h"
 
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/trials/overrun.h"
@@ -94,6 +95,25 @@ static void add_trial(struct ranking_draft *ranking,
     vec_push(&ranking->trials, ranked);
 }
 
+/* The runs of `winnow confirm`. Any trial may still win while some are open. */
+static void
+add_extra_runs(struct ranking_draft *ranking, struct trial *const *best, size_t len)
+{
+    bool is_open = false;
+    for (size_t i = 0; i < len; i++) {
+        is_open |= has_open_repeats(best[i]);
+    }
+    for (size_t i = 0; i < len; i++) {
+        for (uint32_t k = 1; k < trial_run_count(best[i]); k++) {
+            const struct trial *run = trial_run_at(best[i], k);
+            if (run->is_extra && run->state == TRIAL_FINISHED) {
+                add_trial(ranking, run,
+                          i == 0 || is_open ? STANDING_RUNNER_UP : STANDING_LOSER);
+            }
+        }
+    }
+}
+
 /* On a Pareto front, or without an objective, no trial is better than another. */
 static void add_leaders(struct ranking_draft *ranking, const struct sweep *sweep)
 {
@@ -107,6 +127,9 @@ static void add_leaders(struct ranking_draft *ranking, const struct sweep *sweep
                   i >= kept             ? STANDING_LOSER
                   : i == 0 || are_equal ? STANDING_BEST
                                         : STANDING_RUNNER_UP);
+    }
+    if (ranking->rule == NULL) {
+        add_extra_runs(ranking, best, ranking->leaders);
     }
 }
 
@@ -193,6 +216,17 @@ static void review_all_rules(struct engine *engine,
     }
 }
 
+void kept_files_edited(struct engine *engine,
+                       const struct sweep *sweep,
+                       const struct keep_files *before,
+                       struct effects *effects)
+{
+    const struct keep_files *now = &sweep->spec->keep_files;
+    if (now->best < before->best || now->bytes < before->bytes) {
+        review_all_rules(engine, sweep, 0, 0, effects);
+    }
+}
+
 /* attempt: the one whose files replace them, or 0 to drop them all. */
 static void drop_files(struct engine *engine,
                        const struct trial *run,
@@ -209,12 +243,16 @@ static void drop_files(struct engine *engine,
     engine_emit(engine, effects, &record);
 }
 
-/* The first run has the trial's files. */
+/* The first run has the trial's files, but see add_extra_runs. */
 static void
 drop_repeat(struct engine *engine, const struct trial *repeat, struct effects *effects)
 {
-    if (keeps_work_files(sweep_newest(repeat->sweep))) {
+    if (keeps_work_files(sweep_newest(repeat->sweep))
+        && !(repeat->is_extra && repeat->state == TRIAL_FINISHED)) {
         drop_files(engine, repeat, WORK_FILES_PATTERN, 0, effects);
+    }
+    if (repeat->is_extra) {
+        kept_files_review(engine, repeat->sweep, effects);
     }
 }
 

@@ -362,6 +362,11 @@ void kept_files_drop_saves(struct engine *engine,
 void kept_files_trial_ended(struct engine *engine,
                             const struct trial *trial,
                             struct effects *effects);
+/* Applies a lower `keep_files` to the stored files. */
+void kept_files_edited(struct engine *engine,
+                       const struct sweep *sweep,
+                       const struct keep_files *before,
+                       struct effects *effects);
 /* Checks the files of all trials. */
 void kept_files_review(struct engine *engine,
                        const struct sweep *sweep,

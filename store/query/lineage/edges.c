@@ -87,6 +87,7 @@ void lineage_push_sources(struct lineage *lineage, json_t *node, json_t *out)
     } else {
         push_all(out, "input", lineage_data(run_stmt(lineage, SQL_LINEAGE_INPUTS, id)));
         push_run(lineage, out, "params", json_str(node, "params_from"));
+        push_run(lineage, out, "continue", json_str(node, "continues"));
     }
     /* Scripts often log the dataset on a parent run, and the model on a child. */
     if (is_kind(node, "run") || is_kind(node, "repeat")) {
@@ -206,6 +207,15 @@ static void push_check(struct lineage *lineage, const char *id, json_t *out)
     push(out, "check", check);
 }
 
+static void push_continuations(struct lineage *lineage, const char *id, json_t *out)
+{
+    struct stmt *row = stmt_use(&lineage->reader->db, SQL_LINEAGE_CONTINUATIONS);
+    bind_text(row, id);
+    while (stmt_next(row)) {
+        push_run(lineage, out, "continue", col_text(row, 0));
+    }
+}
+
 void lineage_push_products(struct lineage *lineage, json_t *node, json_t *out)
 {
     const char *id = json_str(node, "run_id");
@@ -216,6 +226,7 @@ void lineage_push_products(struct lineage *lineage, json_t *node, json_t *out)
     } else if (id != NULL) {
         push_all(out, "model",
                  lineage_versions(run_stmt(lineage, SQL_LINEAGE_VERSIONS_BELOW, id)));
+        push_continuations(lineage, id, out);
     }
     if (json_str(node, "step") != NULL) {
         const char *next = NULL;

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "core/spec/spec_continue.h"
 #include "core/step_tags.h"
 #include "store/track/track.h"
 
@@ -49,6 +50,7 @@ json_t *lineage_run(struct lineage *lineage, const char *run_id)
     put_code(node, tags, col_text(row, 4));
     stmt_end(row);
     put_interrupted(lineage->reader, node, run.run);
+    json_copy_member(tags, TAG_SOURCE_RUN, node, "continues");
     if (json_str(tags, "winnow.workflow") != NULL && run.kind == RUN_CLIENT) {
         json_put_str(node, "kind", "workflow");
     }

@@ -95,6 +95,7 @@ export function Header(props: Props): JSX.Element {
   const { act, said } = useAct();
   const deleted = tracked?.info.lifecycle_stage === "deleted";
   const end = run.end_time ?? (state === "running" ? Date.now() : undefined);
+  const source = run.tags?.["winnow.continues.run"];
   const fixed = deleted || !props.allowed("edit");
   // A trial's `name` stays the reference that commands take.
   const name = [run.tags?.[NAME], run.name].find(Boolean) ?? run.run_id.slice(0, 8);
@@ -124,6 +125,8 @@ export function Header(props: Props): JSX.Element {
             : <strong><Value value={run.value} /></strong>],
           [run.mean_of ?? "Mean", run.mean === undefined ? undefined
             : <strong>{meanText(run)}</strong>],
+          ["Continues", source === undefined ? undefined
+            : <a href={linkTo(["runs", source])}>{run.tags?.["winnow.continues"]}</a>],
           ["Started", time(run.start_time)],
           ["Duration", end === undefined || run.start_time === undefined ? undefined
             : span(run.duration_ms ?? end - run.start_time)],

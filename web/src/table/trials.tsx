@@ -136,7 +136,9 @@ JSX.Element {
       </NameCells>
       <td title={trial.exclusion_reason ?? trial.cause}><StateBadge state={stateOf(trial)} />
         {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}
-        {missed === undefined ? null : <span class="quiet"> {missed}</span>}</td>
+        {missed === undefined ? null : <span class="quiet"> {missed}</span>}
+        {trial.continues === undefined ? null
+          : <span class="quiet"> from {trial.continues}</span>}</td>
       <ValueCells values={[trial.value, ...valuesOf(trial, keys, cells)]} />
       <td class="number">{duration(trial, stateOf(trial) === "running")}</td>
       <LineCell text={line} />

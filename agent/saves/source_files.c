@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* source_files.c – reverses the names of agent/files/artifact_plan.c. */
+#include "agent/saves/source_files.h"
+
+#include "agent/saves/snapshot.h"
+#include "base/glob.h"
+#include "base/json_reader.h"
+#include "base/sys/fsx.h"
+#include "core/work_files.h"
+
+static bool matches_pattern(const struct continue_spec *spec, const char *path)
+{
+    bool found = false;
+    for (size_t i = 0; i < spec->patterns.len && !found; i++) {
+        found = glob_match(str_from(spec->patterns.ptr[i]), str_from(path));
+    }
+    return found;
+}
+
+bool source_files_include(const struct sweep_spec *spec, const char *artifact)
+{
+    return artifact_is_passed_on(artifact)
+           || (text_has_head(artifact, CONFIG_ARTIFACTS_DIR, '/')
+               && matches_pattern(spec->continues, artifact));
+}
+
+/* The file's name in its place; owned. */
+static char *
+locate(const struct sweep_spec *spec, const char *path, enum file_place *place_out)
+{
+    if (!artifact_is_work_file(path)) {
+        bool is_matched = matches_pattern(spec->continues, path);
+        *place_out = is_matched ? PLACE_PROJECT : PLACE_ARTIFACTS;
+        return is_matched && spec->project.workdir != NULL
+                   ? fsx_path_join(spec->project.workdir, path)
+                   : mem_strdup(path);
+    }
+    AUTO_STRBUF struct strbuf name = STRBUF_INIT(SIZE_MAX / 2);
+    *place_out =
+        text_has_head(path, WORK_FILES_DIR, '/') ? PLACE_PROJECT : PLACE_CHECKPOINT;
+    struct str rest = str_from(strchr(path, '/') + 1);
+    while (*place_out == PLACE_PROJECT
+           && str_starts(rest, STR_LIT(ARTIFACT_PARENT_NAME))) {
+        strbuf_adds(&name, "../");
+        rest = str_sub(rest, strlen(ARTIFACT_PARENT_NAME), SIZE_MAX);
+    }
+    strbuf_add_str(&name, rest);
+    return strbuf_take(&name);
+}
+
+static enum err_code add_artifact(const struct source_files *files,
+                                  const json_t *artifact,
+                                  struct trial_manifest *manifest,
+                                  struct err *err)
+{
+    enum file_place place = PLACE_ARTIFACTS;
+    const char *path = json_text(artifact, "path");
+    AUTO_FREE char *name = locate(files->spec, path, &place);
+    struct trial_file *file =
+        manifest_add_file(manifest, place, path, name, FILE_CREATED);
+    file->size = (uint64_t)json_int(artifact, "size");
+    file->modified_ns = json_int(artifact, "time") * NS_PER_MS;
+    file->content = mem_strdup(json_text(artifact, "content"));
+    if (place == PLACE_ARTIFACTS || !str_ends(str_from(name), STR_LIT(LINK_SUFFIX))) {
+        return ERR_OK;
+    }
+    AUTO_STRBUF struct strbuf target = STRBUF_INIT(PATH_BYTES_MAX);
+    enum err_code code = fsx_read_file(file->content, &target, err);
+    file->name[strlen(name) - strlen(LINK_SUFFIX)] = '\0';
+    file->link = strbuf_take(&target);
+    return code;
+}
+
+enum err_code source_files_snapshot(const struct source_files *files,
+                                    const char *snapshot,
+                                    struct err *err)
+{
+    CLEANUP(trial_manifest_fini) struct trial_manifest manifest = { .workdir = NULL };
+    const char *output_dir = files->source->output_dir;
+    if (output_dir != NULL && !fsx_is_dir(output_dir)) {
+        return err_set(err, ERR_NOTFOUND, "its output directory '%s' is missing",
+                       output_dir);
+    }
+    if (output_dir != NULL) {
+        manifest_add_tree(
+            &manifest,
+            (struct file_search){ PLACE_CHECKPOINT, FILE_CREATED, .dir = output_dir });
+    }
+    for (size_t i = 0; i < manifest.files.len; i++) {
+        AUTO_FREE char *below = mem_take(&manifest.files.ptr[i]->content);
+        manifest.files.ptr[i]->content =
+            below != NULL ? fsx_path_join(output_dir, below) : NULL;
+    }
+    enum err_code code = manifest.err.code != ERR_OK
+                             ? err_set(err, manifest.err.code, "%s", manifest.err.msg)
+                             : ERR_OK;
+    for (size_t i = 0; code == ERR_OK && i < json_array_size(files->artifacts); i++) {
+        code = add_artifact(files, json_array_get(files->artifacts, i), &manifest, err);
+    }
+    if (code == ERR_OK && manifest.files.len == 0) {
+        return err_set(err, ERR_NOTFOUND, "it has none any more");
+    }
+    return code == ERR_OK ? snapshot_assemble(snapshot, manifest.files, err) : code;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* sources.c – finds the runs whose files an unfinished sweep continues from. */
+#include "store/store_internal.h"
+
+#include "core/spec/spec_continue.h"
+
+static bool is_among(struct db *db, const char *run_id, uint64_t run)
+{
+    uint8_t uuid[16];
+    uuid_from_hex(run_id, uuid);
+    struct stmt *row = stmt_of(db, SQL_SOURCE_IS_RUN, run);
+    bind_blob(row, uuid, sizeof uuid);
+    return stmt_i64(row, 0) != 0;
+}
+
+char *source_needed_by(struct db *db, uint64_t run)
+{
+    struct stmt *row = stmt_use(db, SQL_UNFINISHED_CONTINUATIONS);
+    char *id = NULL;
+    while (id == NULL && stmt_next(row)) {
+        AUTO_CONTINUE_SPEC struct continue_spec *spec = NULL;
+        IGNORE_ERR(continue_spec_of_text(col_text(row, 1), "", &spec, NULL),
+                   "then it has none");
+        for (size_t i = 0;
+             spec != NULL && spec->takes_files && i < spec->sources.len && id == NULL;
+             i++) {
+            id = is_among(db, spec->sources.ptr[i].run, run)
+                     ? mem_strdup(col_text(row, 0))
+                     : NULL;
+        }
+    }
+    stmt_end(row);
+    return id;
+}
