@@ -142,6 +142,12 @@ int best_command(const struct opts *opts, json_t *args)
                        text_or(json_str(trial, "no_command"), "none was recorded"));
             return err_exit_status(ERR_STATE);
         }
+        if (json_str(trial, "continues") != NULL) {
+            output_say("trial %lld continues %s; the command has neither its files nor "
+                       "the arguments that resume, unlike winnow reproduce",
+                       (long long)json_int(trial, "number"),
+                       json_text(trial, "continues"));
+        }
         if (trial_missed_fidelity(trial) != NULL) {
             output_say("trial %lld is below the full fidelity, %s",
                        (long long)json_int(trial, "number"),

@@ -19,11 +19,13 @@
 #include "cli/io/interrupted.h"
 #include "cli/io/output.h"
 #include "cli/snapshot.h"
+#include "cli/tables/tables.h"
 #include "client/connection/sweep_list.h"
 #include "client/project/config_digest.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
+#include "client/project/sources.h"
 #include "client/project/spec_file.h"
 #include "client/project/spec_load.h"
 #include "client/start/decide.h"
@@ -560,6 +562,15 @@ static void keep_or_remove(const struct edited *edited, bool done)
     }
 }
 
+static void say_freed(uint64_t before, uint64_t after)
+{
+    char size[NUM_TEXT_SIZE];
+    if (after < before) {
+        num_format_size_about(before - after, size);
+        output_say("deleted %s of files that keep_files no longer keeps", size);
+    }
+}
+
 static int cmd_edit(const struct opts *opts)
 {
     AUTO_JSON json_t *answer = NULL;
@@ -569,17 +580,25 @@ static int cmd_edit(const struct opts *opts)
     bool held = true;
     enum output_format format = OUTPUT_TABLE;
     where_resolve(opts, &where);
-    bool done = output_format_get(opts, &format, &err) == ERR_OK
-                && show(&where, opts->args[0], &edited, &err) == ERR_OK
-                && make_text(opts, &edited, &err) == ERR_OK
-                && pin_inputs(opts, &where, &edited, &err) == ERR_OK
-                && check_config(&edited, &err) == ERR_OK
-                && renew_project(&where, &edited, &err) == ERR_OK
-                && send_edit(opts, &where, &edited, &held, &answer, &err) == ERR_OK;
+    bool done =
+        output_format_get(opts, &format, &err) == ERR_OK
+        && show(&where, opts->args[0], &edited, &err) == ERR_OK
+        && make_text(opts, &edited, &err) == ERR_OK
+        && (!edited.whole || sources_pin(&edited.file, &where, false, &err) == ERR_OK)
+        && pin_inputs(opts, &where, &edited, &err) == ERR_OK
+        && check_config(&edited, &err) == ERR_OK
+        && renew_project(&where, &edited, &err) == ERR_OK;
+    bool may_free =
+        done
+        && changes_key(&edited, edited.whole ? edited.file.text : edited.changed,
+                       "keep_files");
+    uint64_t stored = may_free ? kept_files_size(&where, edited.id) : 0;
+    done = done && send_edit(opts, &where, &edited, &held, &answer, &err) == ERR_OK;
     int status = !done ? output_fail(&err)
                  : opt_given(opts, OPT_QUIET) /* by `resume`, which reports itself */
                      ? 0
                      : print_answer(opts, &where, answer, format, held);
+    say_freed(stored, done && may_free ? kept_files_size(&where, edited.id) : stored);
     keep_or_remove(&edited, done);
     edited_fini(&edited);
     return status;

@@ -126,6 +126,12 @@
     X(TOP, "top", 'k', "N", "show the N best trials, with their gap to the best")      \
     X(REPEATS, "repeats", 0, "N", "additional runs of each trial (default 5)")         \
     X(COMMAND, "command", 0, NULL, "print only the shell command of the trial")        \
+    X(PROGRAM, "command", 0, "COMMAND", "run this instead of the sweep's command")     \
+    X(ARGS, "args", 0, "ARGS", "append these arguments to the command")                \
+    X(MINIMIZE, "minimize", 0, "METRIC", "rank by this metric, lowest first")          \
+    X(MAXIMIZE, "maximize", 0, "METRIC", "rank by this metric, highest first")         \
+    X(FROM_SCRATCH, "from-scratch", 0, NULL,                                           \
+      "take only the parameters, not the files")                                       \
     X(SOURCE, "source", 0, "PATH", "copy your code with the best values")              \
     X(PREFER, "prefer", 0, "CONDITIONS",                                               \
       "best trial that meets conditions, such as 'latency < 20, size < 3e6'")          \

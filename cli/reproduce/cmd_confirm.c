@@ -15,6 +15,7 @@
 #include "client/connection/sweep_list.h"
 #include "client/project/inputs.h"
 #include "client/project/project.h"
+#include "client/project/sources.h"
 #include "client/reports/confirm.h"
 #include "core/project_tags.h"
 #include "core/spec/results.h"
@@ -157,7 +158,8 @@ static void print_warnings(const struct confirm *confirm)
     size_t repeated = 0;
     for (size_t i = 0; i < confirm->leaderboard.len; i++) {
         const struct finalist *finalist = &confirm->leaderboard.finalists[i];
-        identical += finalist_has_identical_runs(finalist);
+        identical +=
+            finalist_has_identical_runs(finalist) && !confirm->shares_checkpoint;
         repeated += finalist->runs.len > 1;
         warn_of_trial(confirm, finalist);
         if (finalist_failures(finalist) > 0) {
@@ -167,6 +169,9 @@ static void print_warnings(const struct confirm *confirm)
                 finalist->runs.len + finalist->lost,
                 json_text(finalist->trial, "sweep_id"), number_of(finalist->trial));
         }
+    }
+    if (confirm->shares_checkpoint) {
+        output_say(ONE_CHECKPOINT_NOTE);
     }
     if (is_biased(confirm)) {
         output_say("most of these runs come from the sweep's 'repeats' and were used "
@@ -372,6 +377,7 @@ static void report_files(const struct where *where, const char *name)
         kept_files_warn_replaced(sweep);
         sweep_warn_of_study(look, name, output_say);
         final_report_files(&report, &out);
+        kept_files_of_repeats(look, where, sweep, &out);
         output_chatter(strbuf_cstr(&out));
 
         IGNORE_ERR(final_report_warn(&report), "the trials are confirmed anyway");

@@ -20,9 +20,11 @@
 #include "client/project/inputs.h"
 #include "client/project/project.h"
 #include "client/project/project_send.h"
+#include "client/project/sources.h"
 #include "client/reports/run_diff.h"
 #include "core/record.h"
 #include "core/seed_tags.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "core/suggest/suggest.h"
@@ -42,6 +44,7 @@ struct reproduction {
     bool has_texts;    /* see project_select_texts */
     struct spec_file now_file, then_file;
     const struct spec_file *file; /* the one to run */
+    json_t *source;               /* `show` of its source as reproduced; or NULL */
     char *new_id;                 /* of the sweep that ran */
     bool held;                    /* a coordinator runs it … */
     char *scratch;                /* … elsewhere: for its package; NULL: none */
@@ -52,6 +55,7 @@ static void reproduction_fini(struct reproduction *repro)
     json_decref(repro->trial);
     json_decref(repro->sweep);
     json_decref(repro->revision);
+    json_decref(repro->source);
     spec_file_fini(&repro->now_file);
     spec_file_fini(&repro->then_file);
     mem_free(repro->new_id);
@@ -144,20 +148,6 @@ static char *quote(const char *text)
     return json_dump_line(value);
 }
 
-/* What the sweep chose for the trial; its file does not know
- * what the program logged besides. Owned. */
-static char *point_of(const json_t *trial)
-{
-    AUTO_JSON json_t *params = json_copy(json_object_get(trial, "params"));
-    const json_t *logged = json_object_get(trial, "logged_params");
-    for (size_t i = 0; i < json_array_size(logged); i++) {
-        IGNORE_ERR(
-            json_object_del(params, json_string_value(json_array_get(logged, i))),
-            "it is there");
-    }
-    return json_dump_line(params);
-}
-
 /* As core/repeat.h numbers runs. */
 static uint32_t number_of(const json_t *trial)
 {
@@ -170,7 +160,8 @@ static uint32_t number_of(const json_t *trial)
 static enum err_code
 make_text(const struct reproduction *repro, char **text_out, struct err *err)
 {
-    AUTO_FREE char *point = point_of(repro->trial);
+    AUTO_JSON json_t *params = trial_chosen_params(repro->trial);
+    AUTO_FREE char *point = json_dump_line(params);
     AUTO_SWEEP_SPEC struct sweep_spec *newest = spec_of(repro->sweep);
     struct spec_reproduce of = {
         .text = json_text(repro->revision, "text"),
@@ -181,7 +172,18 @@ make_text(const struct reproduction *repro, char **text_out, struct err *err)
         .point = point,
         .newest = newest,
     };
-    return spec_reproduce_text(&of, text_out, err);
+    enum err_code code = spec_reproduce_text(&of, text_out, err);
+    static const char *const keys[][2] = { { "name", "continue.points.0.trial" },
+                                           { "run_id", "continue.points.0.run" },
+                                           { "output_dir",
+                                             "continue.points.0.output_dir" } };
+    for (size_t i = 0; i < ARRAY_LEN(keys) && code == ERR_OK; i++) {
+        const char *value = json_str(repro->source, keys[i][0]);
+        AUTO_FREE char *quoted = value != NULL ? quote(value) : NULL;
+        code = quoted != NULL ? spec_text_replace(text_out, keys[i][1], quoted, err)
+                              : code;
+    }
+    return code;
 }
 
 /* A package that another machine has comes to a scratch folder; one that is nowhere is
@@ -327,13 +329,13 @@ static int run(struct reproduction *repro, const struct opts *opts)
     return status;
 }
 
-/* The coordinator makes the file by itself; with the files of now it gets both. */
+/* The coordinator makes the file by itself, unless the project or the source is new. */
 static enum err_code
 submit(const struct reproduction *repro, bool current, json_t **out, struct err *err)
 {
     AUTO_SWEEP_SPEC struct sweep_spec *spec = NULL;
     AUTO_SENT_PROJECT struct sent_project sent = { .diff = { "" } };
-    if (!current) {
+    if (!current && repro->source == NULL) {
         AUTO_JSON json_t *args =
             json_object_with("sweep", json_text(repro->sweep, "id"));
         json_put_i64(args, "trial", number_of(repro->trial));
@@ -492,29 +494,90 @@ static int print_report(struct reproduction *repro, enum output_format format)
     return json_flag(report, "same") ? status : 1;
 }
 
+/* NOLINTBEGIN(misc-no-recursion): as deep as the chain of sources is long */
+
+static int rerun(struct reproduction *repro, const struct opts *opts, const char *ref);
+
+/* Reproduces the trial that this one continues, or uses its stored files if it was
+ * pruned, or its own source is gone. Returns an exit status. */
+static int rerun_source(struct reproduction *repro, const struct opts *opts)
+{
+    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
+    AUTO_LOOK struct look *look = NULL;
+    AUTO_JSON json_t *source = NULL;
+    struct err err = { 0 };
+    const char *id = json_str(json_object_get(repro->trial, "tags"), TAG_SOURCE_RUN);
+    IGNORE_ERR(
+        continue_spec_of_text(json_text(repro->revision, "text"), "", &continues, NULL),
+        "it was accepted");
+    if (id == NULL || continues == NULL || !continues->takes_files) {
+        return 0;
+    }
+    if (look_open(&repro->where, &look, &err) != ERR_OK
+        || look_ask(look, "show", "ref", id, &source, &err) != ERR_OK) {
+        err_wrap(&err, "it continues %s", json_text(repro->trial, "continues"));
+        return output_fail(&err);
+    }
+    const char *before = json_str(json_object_get(source, "tags"), TAG_SOURCE_RUN);
+    AUTO_JSON json_t *found = NULL;
+    if (strcmp(json_text(source, "state"), "finished") != 0
+        || opt_given(opts, OPT_DETACH)
+        || (before != NULL
+            && look_ask(look, "show", "ref", before, &found, NULL) != ERR_OK)) {
+        output_say("starting from the stored files of %s", json_text(source, "name"));
+        return source_check_files(look, source, output_say, &err) == ERR_OK
+                   ? 0
+                   : output_fail(&err);
+    }
+    output_say("%s continues %s, which is reproduced first",
+               json_text(repro->trial, "name"), json_text(source, "name"));
+    look_close(mem_take(&look));
+    CLEANUP(reproduction_fini) struct reproduction earlier = { .where = repro->where };
+    int status = rerun(&earlier, opts, id);
+    AUTO_FREE char *again = mem_printf("%s/0", text_or(earlier.new_id, ""));
+    return status != 0 ? status
+           : where_ask(&repro->where, "show", "ref", again, &repro->source, &err)
+                   == ERR_OK
+               ? 0
+               : output_fail(&err);
+}
+
+static int rerun(struct reproduction *repro, const struct opts *opts, const char *ref)
+{
+    struct err err = { 0 };
+    bool current = opt_given(opts, OPT_CURRENT);
+    int status = find(repro, ref, &err) == ERR_OK ? rerun_source(repro, opts)
+                                                  : output_fail(&err);
+    if (status != 0) {
+        return status;
+    }
+    if (project_select_texts(&repro->where, json_text(repro->sweep, "id"), current,
+                             &repro->has_texts, &err)
+            != ERR_OK
+        || open_files(repro, current, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    return repro->held ? run_there(repro, opts) : run(repro, opts);
+}
+
+/* NOLINTEND(misc-no-recursion) */
+
 static int cmd_reproduce(const struct opts *opts)
 {
-    struct reproduction repro = { .trial = NULL };
+    CLEANUP(reproduction_fini) struct reproduction repro = { .trial = NULL };
     enum output_format format = OUTPUT_TABLE;
     struct err err = { 0 };
     where_resolve(opts, &repro.where);
-    bool done =
-        output_format_get(opts, &format, &err) == ERR_OK
-        && place_check_options(opts, &err) == ERR_OK
-        && find(&repro, opts->args[0], &err) == ERR_OK
-        && project_select_texts(&repro.where, json_text(repro.sweep, "id"),
-                                opt_given(opts, OPT_CURRENT), &repro.has_texts, &err)
-               == ERR_OK
-        && open_files(&repro, opt_given(opts, OPT_CURRENT), &err) == ERR_OK;
-    int status = !done        ? output_fail(&err)
-                 : repro.held ? run_there(&repro, opts)
-                              : run(&repro, opts);
+    if (output_format_get(opts, &format, &err) != ERR_OK
+        || place_check_options(opts, &err) != ERR_OK) {
+        return output_fail(&err);
+    }
+    int status = rerun(&repro, opts, opts->args[0]);
     /* Interrupted, or never begun: there is nothing to compare. */
-    if (done && repro.new_id != NULL && status <= 1) {
+    if (repro.new_id != NULL && status <= 1) {
         status = print_report(&repro, format);
         locate_files(&repro);
     }
-    reproduction_fini(&repro);
     return status;
 }
 
@@ -529,7 +592,8 @@ const struct verb cli_reproduce = {
     .text = "Starts a one-trial sweep with the parameters and project files of RUN, without\n"
             "early stopping. It then compares the metrics point by point, and lists\n"
             "differences in the host, the environment and the project files. The trial runs\n"
-            "on the agents of `winnow coordinator` if it has any, or else where its sweep did.\n\n"
+            "on the agents of `winnow coordinator` if it has any, or else where its sweep did.\n"
+            "If RUN continues another trial, that one is reproduced first.\n\n"
             "Exit status: 0 if the metrics are identical, 1 if they differ.\n\n"
             REF_TEXT,
     .example = "  winnow reproduce last/3\n",

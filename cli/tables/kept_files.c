@@ -148,6 +148,65 @@ void kept_files_locate(struct look *look,
     }
 }
 
+void kept_files_of_repeats(struct look *look,
+                           const struct where *where,
+                           const json_t *sweep,
+                           struct strbuf *out)
+{
+    AUTO_JSON json_t *best = find_best(look, sweep);
+    AUTO_JSON json_t *trial = NULL;
+    IGNORE_ERR(
+        best != NULL
+            && look_ask(look, "show", "ref", json_text(best, "run_id"), &trial, NULL),
+        "then it has no runs");
+    const json_t *runs = json_object_get(trial, "runs_list");
+    size_t kept = 0;
+    size_t deleted = 0;
+    AUTO_FREE char *last = NULL;
+    for (size_t i = 1; i < json_array_size(runs); i++) {
+        AUTO_JSON json_t *run = NULL;
+        const char *id = json_text(json_array_get(runs, i), "run_id");
+        AUTO_JSON json_t *files = list_files(look, id);
+        IGNORE_ERR(look_ask(look, "show", "ref", id, &run, NULL), "then it wrote none");
+        const json_t *tags = json_object_get(run, "tags");
+        if (json_array_size(files) > 0 && json_str(tags, TAG_FILES_TRIMMED) == NULL) {
+            kept++;
+            mem_free(last);
+            last = mem_strdup(json_text(run, "name"));
+        } else {
+            deleted += count_written(tags) > 0;
+        }
+    }
+    if (kept > 0) {
+        strbuf_addf(out,
+                    "%zu of its other seeds keep their files too, such as:\n  winnow "
+                    "artifacts ",
+                    kept);
+        shell_word_add(last, " ", out);
+        strbuf_adds(out, " --to seed");
+        where_add_options(where, out);
+        strbuf_addc(out, '\n');
+    }
+    if (deleted > 0) {
+        strbuf_addf(out,
+                    "the files of %zu of its other seeds are not kept: only the "
+                    "winner's new seeds keep theirs, within keep_files.size\n",
+                    deleted);
+    }
+}
+
+uint64_t kept_files_size(const struct where *where, const char *sweep)
+{
+    AUTO_JSON json_t *files = NULL;
+    uint64_t bytes = 0;
+    IGNORE_ERR(where_ask(where, "artifacts", "run", sweep, &files, NULL),
+               "then there are none");
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        bytes += (uint64_t)json_int(json_array_get(files, i), "size");
+    }
+    return bytes;
+}
+
 /* ---- warnings ---- */
 
 /* A trial, and how commands refer to it. */

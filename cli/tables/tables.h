@@ -96,6 +96,13 @@ void kept_files_locate(struct look *look,
                        const json_t *sweep,
                        const char *name,
                        struct strbuf *out);
+/* Appends which further runs of the best trial have their files. */
+void kept_files_of_repeats(struct look *look,
+                           const struct where *where,
+                           const json_t *sweep,
+                           struct strbuf *out);
+/* The bytes of all artifacts of the sweep's trials. */
+uint64_t kept_files_size(const struct where *where, const char *sweep);
 /* Warns of files that a trial of the sweep or matrix `name` wrote and that are not
  * stored, and prints how to get them. `trial` may be NULL. */
 void kept_files_warn_gone(struct look *look,

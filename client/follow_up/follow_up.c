@@ -12,6 +12,7 @@
 #include "client/points/points.h"
 #include "client/project/spec_file.h"
 #include "core/spec/results.h"
+#include "core/spec/spec_continue.h"
 #include "core/spec/spec_set.h"
 #include "core/spec/spec_space.h"
 #include "core/spec/spec_warnings.h"
@@ -99,7 +100,12 @@ static enum err_code read_spec(struct follow_up *next, struct err *err)
     }
     next->text = mem_strdup(text);
     if (parse(next, text, &next->spec, err) == ERR_OK) {
-        return ERR_OK;
+        return next->spec->continues == NULL
+                   ? ERR_OK
+                   : err_set(
+                       err, ERR_USAGE,
+                       "'%s' only continues trials of '%s'; follow up on that search",
+                       name, next->spec->continues->sweep);
     }
     next->command_optional = true;
     return parse(next, text, &next->spec, err);
@@ -141,8 +147,7 @@ read_sweep(struct look *look, struct follow_up *next, struct err *err)
 
 /* ---- names and paths ---- */
 
-/* digits-2 follows digits, and digits-3 follows that; names in use are skipped. */
-static char *next_name(struct look *look, const char *name)
+char *follow_up_name_after(const char *name)
 {
     const char *dash = strrchr(name, '-');
     uint64_t number = 1;
@@ -151,13 +156,19 @@ static char *next_name(struct look *look, const char *name)
         && num_parse_u64(str_from(dash + 1), &number) == ERR_OK) {
         stem = (size_t)(dash - name);
     }
-    for (;;) {
-        AUTO_FREE char *next =
-            mem_printf("%.*s-%llu", (int)stem, name, (unsigned long long)++number);
+    return mem_printf("%.*s-%llu", (int)stem, name, (unsigned long long)number + 1);
+}
+
+/* Names in use are skipped. */
+static char *next_name(struct look *look, const char *name)
+{
+    for (char *next = follow_up_name_after(name);;) {
         AUTO_JSON json_t *found = NULL;
         if (look_ask(look, "resolve", "ref", next, &found, NULL) != ERR_OK) {
-            return mem_take(&next);
+            return next;
         }
+        AUTO_FREE char *taken = next;
+        next = follow_up_name_after(taken);
     }
 }
 

@@ -48,6 +48,11 @@ void change_explain(const struct param *param,
                     const char *sweep,
                     struct strbuf *out);
 
+/* ---- follow_up.c */
+
+/* digits-2 follows digits, and digits-3 follows that. Owned. */
+char *follow_up_name_after(const char *name) MUST_USE;
+
 /* ---- comments.c: comments for a sweep file whose sections were written again. */
 
 /* Appends `text` with comments above its keys: those of `original` that it has lost,

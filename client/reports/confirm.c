@@ -9,6 +9,7 @@
 #include "client/points/points.h"
 #include "client/reports/levels.h"
 #include "core/spec/results.h"
+#include "core/spec/spec_continue.h"
 
 #define POLL_MS 300
 
@@ -160,6 +161,10 @@ enum err_code confirm_read(const struct where *where,
     }
     confirm->stopped = json_int(json_object_get(sweep, "trials"), "pruned");
     confirm->spec = sweep_spec_results(json_text(sweep, "text"));
+    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
+    IGNORE_ERR(continue_spec_of_text(json_text(sweep, "text"), "", &continues, NULL),
+               "it was accepted");
+    confirm->shares_checkpoint = continues != NULL && continues->takes_files;
     confirm->leaderboard.maximize = strcmp(json_text(sweep, "goal"), "max") == 0;
     for (bool waits = code == ERR_OK; waits;) {
         code = poll_trials(look, response, confirm, &open, err);

@@ -12,6 +12,7 @@
 struct confirm {
     struct leaderboard leaderboard; /* not sorted yet; the trials' JSON is owned */
     struct sweep_spec *spec;        /* owned; NULL: one objective and no constraint */
+    bool shares_checkpoint;         /* all runs of a trial continue the same source */
     json_int_t edit_time;           /* of the last edit of the program; 0: none */
     json_t *best;                   /* owned; the first trials of `winnow best` */
     json_t *guess;                  /* owned; as in the findings; NULL: not compared */
