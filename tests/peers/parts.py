@@ -76,6 +76,8 @@ PARTS = {
     "wandb-log": gate_part(f"{WANDB} numpy", "wandb_log.check_all"),
     "trainer-resume": gate_part(TRAINER, "resuming.check_local", "trainer"),
     "lightning-resume": gate_part(LIGHTNING, "resuming.check_local", "lightning"),
+    "trainer-further": gate_part(TRAINER, "further.check", "trainer"),
+    "lightning-further": gate_part(LIGHTNING, "further.check", "lightning"),
     "pytorch-resume": gate_part("pytorch-cpu", "resuming.check_local", "pytorch"),
     "trainer-model": model_part("trainer", TRAINER),
     "lightning-model": model_part("lightning", f"{LIGHTNING} rich tensorboard"),
