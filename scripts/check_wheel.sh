@@ -28,8 +28,9 @@ echo "== building the wheel"
 # last build are removed, because they could hide a broken step.
 rm -rf "$cache/source" "$cache/portable/build" "$cache"/portable/winnow-*
 mkdir "$cache/source"
-tar -c --exclude=./.git --exclude=./build --exclude='./build-*' --exclude=node_modules \
-    -f "$scratch/source.tar" .
+# Without "." itself: tar fails if another stage of the gate adds its build directory meanwhile.
+find . -mindepth 1 -maxdepth 1 ! -name .git ! -name build ! -name 'build-*' -print0 |
+    tar -c --exclude=node_modules -f "$scratch/source.tar" --null -T -
 tar -x --no-same-owner -f "$scratch/source.tar" -C "$cache/source"
 # portable.sh copies licences from micromamba's packages, so those must be kept with the toolchain.
 export CONDA_PKGS_DIRS="$cache/packages"
