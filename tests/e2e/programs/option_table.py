@@ -52,7 +52,7 @@ CLIENTS = ["table g",
            "init --from g", "users",
            "groups", "tokens", "grant everybody RUN", "revoke everybody RUN", "grants", "whoami",
            "audit", "webhooks", "ask-tell g.yaml", "ui g"]
-HOME_ONLY = ["run g.yaml", "replay", "coordinator", "keygen k",
+HOME_ONLY = ["run g.yaml", "continue g", "replay", "coordinator", "keygen k",
              "backup copy", "move-home", "offload --undo", "chaos g.yaml"]
 # The parent of this home is a file, so it can be neither opened nor created.
 TARGETS = [Error(f"{line} [--home token/home]", "token") for line in CLIENTS + HOME_ONLY]
@@ -98,7 +98,8 @@ def trial_on_agent(world, output):
     return world.run("submit new.yaml --follow")
 
 
-STARTERS = ["run new.yaml", "resume one", "confirm g -k 1 --repeats 2", "reproduce g/0",
+CONTINUE = "continue g/0"
+STARTERS = ["run new.yaml", "resume one", "confirm g -k 1 --repeats 2", "reproduce g/0", CONTINUE,
             "score ./model rows.csv --replicas 1"]
 LOCAL_AGENTS = [entry for line in STARTERS for entry in agent_options(f"{line} {NO_WEB}")]
 LOCAL_AGENTS += agent_options("serve ./model --http 127.0.0.1:0 --web none", until="Cpus_allowed")
@@ -119,6 +120,7 @@ STARTING = [
     TestedIn("init [--minimize]", "e2e/programs/test_init_try.py:goals"),
     TestedIn("init [--maximize]", "e2e/programs/test_init_try.py:no_objective_no_file"),
     TestedIn("init [--run] [--trials]", "e2e/programs/test_init_ranges.py:more_trials_continue"),
+    TestedIn("init [--fidelity]", "e2e/search/test_fidelity.py:init_marks_a_range"),
     TestedIn("init [--force] [--yes]", "e2e/programs/t1015_init.py:files_are_kept"),
     *[TestedIn(f"{command} [--detach]", "e2e/pools/test_place.py:repeats_can_be_detached")
       for command in ["confirm", "reproduce"]],
@@ -140,9 +142,9 @@ STARTING = [
     Effect(f"resume one {NO_WEB} [--detach]", "in the background", then=exit_of_background),
     Effect(f"resume one {NO_WEB} [--quiet]", "!sweep one .*, home"),
     *[Error(f"{line} --detach [--coordinator job]", "--coordinator job needs a pool")
-      for line in STARTERS[:4]],
+      for line in STARTERS[:5]],
     *[Error(f"{line} --detach [--coordinator-args=-x]", "needs a coordinator that runs as a job")
-      for line in STARTERS[:4]],
+      for line in STARTERS[:5]],
     TestedIn("run [--artifacts]", "e2e/storage/test_bucket.py:run_and_look"),
     Effect(f"run new.yaml {NO_WEB} [--artifact-quota 1B]", "refused", then="artifacts fresh/0"),
     TestedIn("run [--log-limit]", "e2e/sweeps/t1145_logs_sweep.py:long"),
@@ -193,6 +195,18 @@ CONTROLLING = [
     Effect(f"confirm g {NO_WEB} [--top 1] [--repeats 2] [--quiet] -o csv", "!^4,", "^5,32,2,32",
            "!sweep g .*, home"),
     Effect(f"reproduce g/0 {NO_WEB} [--quiet]", "!sweep .*, home"),
+    TestedIn("continue [--top] [--args] [--command] [--minimize] [--name]",
+             "e2e/recovery/test_further.py:trains_longer_and_evaluates"),
+    TestedIn("continue [--set] [--from-scratch]",
+             "e2e/recovery/test_further.py:branches_or_starts_from_scratch"),
+    Effect(f"{CONTINUE} {NO_WEB} [--maximize other] [--quiet]", "best trial 0: 82", "!home"),
+    Effect(f"{CONTINUE} {NO_WEB} [--detach]", "in the background", then=exit_of_background),
+    Effect(f"{CONTINUE} {NO_WEB} [--artifact-quota 1B]", "refused", then="artifacts g-2/0"),
+    Error(f"{CONTINUE} --continue [--new]", "not both"),
+    Error(f"{CONTINUE} --new [--continue]", "not both"),
+    Error(f"{CONTINUE} [--artifacts nowhere:]", "nowhere:"),
+    *[Error(f"{CONTINUE} [{option} 0]", f"{option} is '0'")
+      for option in ["--log-age", "--log-limit"]],
     TestedIn("artifacts [--into]", "e2e/programs/test_shared_files.py:test_prepared_data"),
     TestedIn("confirm [--current]", "e2e/programs/test_config.py:test_changed_code"),
     TestedIn("reproduce [--current]", "e2e/sweeps/t6600_reproduce.py:edited_file"),
@@ -358,15 +372,15 @@ CLUSTERS = [
            r"BEFORE=[\s\S]*\nmodule load x\n", "IDLE_S=77", until="\nend", probe="home"),
     Error(f"{RUN_POOL} [--listen tcp://<taken>]", "in use"),
     TestedIn("run [--pool]", "e2e/programs/test_set.py:with_a_pool"),
-    *[entry for line in STARTERS[1:4] for entry in [
+    *[Error(f"{line} [--set budget.trials=9]", "winnow edit") for line in STARTERS[1:4]],
+    *[entry for line in STARTERS[1:5] for entry in [
         Error(f"{line} [--pool none]", "none"),
         Error(f"{line} --pool slurm [--image a]", "unknown key 'image'"),
         Error(f"{line} --pool slurm [--hosts a]", "unknown key 'hosts'"),
         Error(f"{line} --pool pbs [--partition a]", "unknown key 'partition'"),
         Error(f"{line} --pool slurm [--max-jobs 0]", "max_jobs"),
         Error(f"{line} --pool slurm [--max-waiting 0]", "max_waiting"),
-        Error(f"{line} [--set budget.trials=9]", "winnow edit"),
-        Error(f"{line} {NO_WEB} --pool slurm [--listen tcp://<taken>]", "in use"),
+Error(f"{line} {NO_WEB} --pool slurm [--listen tcp://<taken>]", "in use"),
         Effect(f"{line} {NO_WEB} --pool ./site --listen tcp://127.0.0.1:* [--time 3h] "
                "[--before 'module load x']", "TIME_S=10800", "module load x", until="\nend",
                probe="home")]],
