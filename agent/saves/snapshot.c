@@ -176,17 +176,19 @@ snapshot_take(const char *dir, struct snapshot_source source, struct err *err)
 
 /* ---- assembling ---- */
 
-/* Nothing is written through a link, and a directory gets the date of its newest file.
- */
+/* Links come last and the deepest first, so nothing is written through one. A directory
+ * gets the date of its newest file. */
 static int in_order_of_assembly(const void *a, const void *b)
 {
     const struct trial_file *x = *(struct trial_file *const *)a;
     const struct trial_file *y = *(struct trial_file *const *)b;
-    if ((x->content == NULL || x->link != NULL)
-        != (y->content == NULL || y->link != NULL)) {
-        return x->content == NULL || x->link != NULL ? 1 : -1;
+    if (x->link != NULL && y->link != NULL) {
+        return (strlen(x->name) < strlen(y->name))
+               - (strlen(x->name) > strlen(y->name));
     }
-    return compare_i64(&x->modified_ns, &y->modified_ns);
+    return x->link != NULL   ? 1
+           : y->link != NULL ? -1
+                             : compare_i64(&x->modified_ns, &y->modified_ns);
 }
 
 /* Two names of one file would let a program change both at once. */
