@@ -18,9 +18,8 @@ char *source_needed_by(struct db *db, uint64_t run)
     struct stmt *row = stmt_use(db, SQL_UNFINISHED_CONTINUATIONS);
     char *id = NULL;
     while (id == NULL && stmt_next(row)) {
-        AUTO_CONTINUE_SPEC struct continue_spec *spec = NULL;
-        IGNORE_ERR(continue_spec_of_text(col_text(row, 1), "", &spec, NULL),
-                   "then it has none");
+        AUTO_CONTINUE_SPEC struct continue_spec *spec =
+            continue_spec_stored(col_text(row, 1));
         for (size_t i = 0;
              spec != NULL && spec->takes_files && i < spec->sources.len && id == NULL;
              i++) {

@@ -502,14 +502,12 @@ static int rerun(struct reproduction *repro, const struct opts *opts, const char
  * pruned, or its own source is gone. Returns an exit status. */
 static int rerun_source(struct reproduction *repro, const struct opts *opts)
 {
-    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
+    AUTO_CONTINUE_SPEC struct continue_spec *continues =
+        continue_spec_stored(json_text(repro->revision, "text"));
     AUTO_LOOK struct look *look = NULL;
     AUTO_JSON json_t *source = NULL;
     struct err err = { 0 };
     const char *id = json_str(json_object_get(repro->trial, "tags"), TAG_SOURCE_RUN);
-    IGNORE_ERR(
-        continue_spec_of_text(json_text(repro->revision, "text"), "", &continues, NULL),
-        "it was accepted");
     if (id == NULL || continues == NULL || !continues->takes_files) {
         return 0;
     }

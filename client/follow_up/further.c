@@ -117,12 +117,12 @@ static bool choose_name(struct further *self)
 static enum err_code check_name(const struct further *self, struct err *err)
 {
     AUTO_JSON json_t *sweep = NULL;
-    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
     const char *name = self->file.name;
+    bool exists = look_ask(self->look, "show", "ref", name, &sweep, NULL) == ERR_OK;
+    AUTO_CONTINUE_SPEC struct continue_spec *continues =
+        continue_spec_stored(json_text(sweep, "text"));
     bool is_taken =
-        look_ask(self->look, "show", "ref", name, &sweep, NULL) == ERR_OK
-        && continue_spec_of_text(json_text(sweep, "text"), name, &continues, err)
-               == ERR_OK
+        exists
         && (continues == NULL || strcmp(name, json_text(self->sweep, "name")) == 0);
     if (is_taken
         || (fsx_exists(self->file.path)

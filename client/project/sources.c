@@ -60,13 +60,11 @@ static bool is_same_request(const struct continue_spec *a,
 static void find_earlier(struct pinning *self)
 {
     AUTO_JSON json_t *sweep = NULL;
-    struct err ignored = { 0 };
     const char *name = node_text(yaml_get(self->own, "name"), "");
-    if (look_ask(self->look, "show", "ref", name, &sweep, &ignored) == ERR_OK
-        && continue_spec_of_text(json_text(sweep, "text"), name, &self->earlier,
-                                 &ignored)
-               == ERR_OK
-        && self->earlier != NULL && !is_same_request(self->request, self->earlier)) {
+    IGNORE_ERR(look_ask(self->look, "show", "ref", name, &sweep, NULL),
+               "then there is none");
+    self->earlier = continue_spec_stored(json_text(sweep, "text"));
+    if (self->earlier != NULL && !is_same_request(self->request, self->earlier)) {
         continue_spec_cleanup(&self->earlier);
     }
     self->earlier_text =
@@ -140,10 +138,8 @@ static enum err_code select_sources(struct pinning *self, struct err *err)
     if (text == NULL) {
         return err_set(err, ERR_INVALID, "'%s' is not a sweep", request->sweep);
     }
-    code = yaml_parse(text, strlen(text), request->sweep, &self->source_file, err);
-    return code == ERR_OK
-               ? continue_spec_of_text(text, request->sweep, &self->source_pins, err)
-               : code;
+    self->source_pins = continue_spec_stored(text);
+    return yaml_parse(text, strlen(text), request->sweep, &self->source_file, err);
 }
 
 /* ---- files ---- */
@@ -313,13 +309,6 @@ static enum err_code count_branches(struct pinning *self, struct err *err)
                          CONTINUED_TRIALS_MAX);
 }
 
-static void put_name(const char *name, struct strbuf *out)
-{
-    strbuf_adds(out, str_ends(strbuf_str(out), STR_LIT("{")) ? "" : ", ");
-    json_emit_str(str_from(name), out);
-    strbuf_adds(out, ": ");
-}
-
 static void put_params(const struct pinning *self,
                        const json_t *trial,
                        size_t branch,
@@ -332,7 +321,7 @@ static void put_params(const struct pinning *self,
         const struct yaml_node *own = yaml_get(self->own, sections[s]);
         for (size_t i = own != NULL && own->kind == YAML_MAP ? own->len : 0; i-- > 0;) {
             const struct yaml_node *choices = s == 0 ? choices_of(own->items[i]) : NULL;
-            put_name(own->keys[i]->text, out);
+            spec_print_key(own->keys[i]->text, out);
             spec_print_flow(choices != NULL ? choices->items[branch % choices->len]
                                             : own->items[i],
                             out);
@@ -344,7 +333,7 @@ static void put_params(const struct pinning *self,
     json_t *value = NULL;
     json_object_foreach(params, name, value)
     {
-        put_name(name, out);
+        spec_print_key(name, out);
         json_emit(value, out, false);
     }
     strbuf_addc(out, '}');

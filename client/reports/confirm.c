@@ -161,9 +161,8 @@ enum err_code confirm_read(const struct where *where,
     }
     confirm->stopped = json_int(json_object_get(sweep, "trials"), "pruned");
     confirm->spec = sweep_spec_results(json_text(sweep, "text"));
-    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
-    IGNORE_ERR(continue_spec_of_text(json_text(sweep, "text"), "", &continues, NULL),
-               "it was accepted");
+    AUTO_CONTINUE_SPEC struct continue_spec *continues =
+        continue_spec_stored(json_text(sweep, "text"));
     confirm->shares_checkpoint = continues != NULL && continues->takes_files;
     confirm->leaderboard.maximize = strcmp(json_text(sweep, "goal"), "max") == 0;
     for (bool waits = code == ERR_OK; waits;) {

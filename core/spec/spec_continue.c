@@ -162,6 +162,13 @@ enum err_code continue_spec_of_text(const char *text,
     return spec_faults_first(&faults, err);
 }
 
+struct continue_spec *continue_spec_stored(const char *text)
+{
+    struct continue_spec *spec = NULL;
+    IGNORE_ERR(continue_spec_of_text(text, "", &spec, NULL), "it was accepted");
+    return spec;
+}
+
 void continue_spec_cleanup(struct continue_spec **spec)
 {
     struct continue_spec *self = mem_take(spec);
@@ -195,13 +202,6 @@ void command_text_of(const struct yaml_node *command, struct strbuf *out)
     }
 }
 
-static void put_key(const struct yaml_node *key, struct strbuf *out)
-{
-    strbuf_adds(out, str_ends(strbuf_str(out), STR_LIT("{")) ? "" : ", ");
-    json_emit_str(str_from(key->text), out);
-    strbuf_adds(out, ": ");
-}
-
 /* Without the keys that steer a search. */
 static void put_definition(const struct yaml_node *param, struct strbuf *out)
 {
@@ -213,7 +213,7 @@ static void put_definition(const struct yaml_node *param, struct strbuf *out)
     for (size_t i = 0; i < param->len; i++) {
         if (strcmp(param->keys[i]->text, "guess") != 0
             && strcmp(param->keys[i]->text, "fidelity") != 0) {
-            put_key(param->keys[i], out);
+            spec_print_key(param->keys[i]->text, out);
             spec_print_flow(param->items[i], out);
         }
     }
@@ -238,12 +238,12 @@ static char *merge_params(const char *key,
         const char *name = inherited->keys[i]->text;
         if (yaml_get(yaml_get(own_root, "space"), name) == NULL
             && yaml_get(yaml_get(own_root, "params"), name) == NULL) {
-            put_key(inherited->keys[i], &out);
+            spec_print_key(inherited->keys[i]->text, &out);
             put_definition(inherited->items[i], &out);
         }
     }
     for (size_t i = 0; i < map_len(own); i++) {
-        put_key(own->keys[i], &out);
+        spec_print_key(own->keys[i]->text, &out);
         put_definition(own->items[i], &out);
     }
     strbuf_addc(&out, '}');

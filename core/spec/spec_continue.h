@@ -53,6 +53,8 @@ enum err_code continue_spec_of_text(const char *text,
                                     const char *file_name,
                                     struct continue_spec **out,
                                     struct err *err) MUST_USE;
+/* The same for a file that was accepted before; owned, or NULL. */
+struct continue_spec *continue_spec_stored(const char *text) MUST_USE;
 void continue_spec_cleanup(struct continue_spec **spec);
 #define AUTO_CONTINUE_SPEC CLEANUP(continue_spec_cleanup)
 

@@ -123,8 +123,7 @@ uint32_t spec_text_run_seed(const char *text, uint32_t number, bool *listed_out)
     AUTO_YAML struct yaml_node *root = NULL;
     struct spec_faults faults = { .len = 0 };
     const struct spec_reader reader = { .source = "", .faults = &faults };
-    AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
-    IGNORE_ERR(continue_spec_of_text(text, "", &continues, NULL), "it was accepted");
+    AUTO_CONTINUE_SPEC struct continue_spec *continues = continue_spec_stored(text);
     struct sweep_spec spec = { .seed = sweep_facts_of(text).seed,
                                .continues = continues };
     if (yaml_parse_aliases(text, strlen(text), "", &root, NULL) == ERR_OK) {

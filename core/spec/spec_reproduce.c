@@ -143,9 +143,7 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     }
     if (code == ERR_OK) {
         const struct spec_key_names dropped = spec_keys_with(KEY_NOT_REPRODUCED);
-        AUTO_CONTINUE_SPEC struct continue_spec *continues = NULL;
-        IGNORE_ERR(continue_spec_of_text(text, "", &continues, NULL),
-                   "it was accepted");
+        AUTO_CONTINUE_SPEC struct continue_spec *continues = continue_spec_stored(text);
         for (size_t i = 0; i < dropped.len; i++) {
             /* A trial with a source resumes even in its first attempt. */
             IGNORE_ERR((continues == NULL

@@ -413,3 +413,10 @@ spec_text_replace(char **text, const char *key, const char *value, struct err *e
     }
     return code;
 }
+
+void spec_print_key(const char *name, struct strbuf *out)
+{
+    strbuf_adds(out, str_ends(strbuf_str(out), STR_LIT("{")) ? "" : ", ");
+    json_emit_str(str_from(name), out);
+    strbuf_adds(out, ": ");
+}

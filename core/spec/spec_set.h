@@ -35,6 +35,8 @@ enum err_code spec_text_replace(char **text,
 struct yaml_node;
 /* Appends the node as YAML on one line. */
 void spec_print_flow(const struct yaml_node *root, struct strbuf *out);
+/* Starts an entry of a map on one line, whose opening brace `out` has. */
+void spec_print_key(const char *name, struct strbuf *out);
 /* Appends a map as the lines of a sweep file. */
 void spec_print_sections(const struct yaml_node *root, struct strbuf *out);
 

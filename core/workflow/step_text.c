@@ -20,14 +20,6 @@ static bool is_merged(const char *key)
     return text_is_one_of(key, keys, ARRAY_LEN(keys));
 }
 
-/* Starts an entry of a flow map. */
-static void put_name(const char *name, struct strbuf *out)
-{
-    strbuf_adds(out, str_ends(strbuf_str(out), STR_LIT("{")) ? "" : ", ");
-    json_emit_str(str_from(name), out);
-    strbuf_adds(out, ": ");
-}
-
 /* NOLINTNEXTLINE(misc-no-recursion): the depth is at most YAML_DEPTH_MAX */
 static void put_merged(const char *key,
                        const struct yaml_node *own,
@@ -45,7 +37,7 @@ static void put_merged(const char *key,
         const char *name =
             (is_own ? own->keys[i - shared->len] : shared->keys[i])->text;
         if (is_own || yaml_get(own, name) == NULL) {
-            put_name(name, out);
+            spec_print_key(name, out);
             put_merged(name, yaml_get(own, name), yaml_get(shared, name), out);
         }
     }
@@ -75,7 +67,7 @@ static void put_input(const struct workflow *workflow,
                       json_t *const *results,
                       struct strbuf *out)
 {
-    put_name(input->name, out);
+    spec_print_key(input->name, out);
     if (input->step == NO_STEP) {
         input_spec_print(&workflow->inputs.ptr[input->input], out);
     } else if (results == NULL) {
@@ -164,13 +156,13 @@ put_params(const struct step *source, const json_t *trial, struct strbuf *out)
     const struct yaml_node *fixed = yaml_get(source->node, "params");
     strbuf_adds(out, "params: {");
     for (size_t i = 0; space->kind == YAML_MAP && i < space->len; i++) {
-        put_name(space->keys[i]->text, out);
+        spec_print_key(space->keys[i]->text, out);
         put_searched(space->keys[i]->text, space->items[i], trial, out);
     }
     for (size_t i = 0; fixed != NULL && fixed->kind == YAML_MAP && i < fixed->len;
          i++) {
         if (yaml_get(space, fixed->keys[i]->text) == NULL) {
-            put_name(fixed->keys[i]->text, out);
+            spec_print_key(fixed->keys[i]->text, out);
             spec_print_flow(fixed->items[i], out);
         }
     }
