@@ -56,8 +56,8 @@ static double find_plateau(const double *sorted, size_t len, double share)
                : HUGE_VAL;
 }
 
-double
-diverged_limit(const struct space *space, const struct history *history, size_t rows)
+static double
+find_limit(const struct space *space, const struct history *history, size_t rows)
 {
     AUTO_FREE double *losses = mem_alloc_array(rows + 1, sizeof *losses);
     size_t len = 0;
@@ -83,6 +83,40 @@ diverged_limit(const struct space *space, const struct history *history, size_t 
                                            .history_len = rows };
     return limit < HUGE_VAL && gp_held_out_error(&known) > SMOOTH_ERROR ? limit
                                                                         : HUGE_VAL;
+}
+
+static bool have_same_params(const struct history *history, size_t a, size_t b)
+{
+    bool is_same = true;
+    for (size_t i = 0; i < history->dims && is_same; i++) {
+        is_same = isnan(history->x[i][a]) == isnan(history->x[i][b]);
+    }
+    return is_same;
+}
+
+/* A model with parameters of its own may be poor only until they are tuned. */
+static bool excludes_a_family(const struct history *history, size_t rows, double limit)
+{
+    for (size_t row = 0; row < rows; row++) {
+        bool is_alone = history->state[row] == TRIAL_FINISHED
+                        && history->loss[row] > limit && isfinite(history->loss[row]);
+        for (size_t other = 0; other < rows && is_alone; other++) {
+            is_alone = history->state[other] != TRIAL_FINISHED
+                       || !(history->loss[other] <= limit)
+                       || !have_same_params(history, row, other);
+        }
+        if (is_alone) {
+            return true;
+        }
+    }
+    return false;
+}
+
+double
+diverged_limit(const struct space *space, const struct history *history, size_t rows)
+{
+    double limit = find_limit(space, history, rows);
+    return excludes_a_family(history, rows, limit) ? HUGE_VAL : limit;
 }
 
 void diverged_copy(const struct history *from,

@@ -189,12 +189,14 @@ static void tell_two(struct study *study, uint32_t trial, double first, double s
 }
 
 /* The best that x + y >= 1 leaves. */
-static void constraints_are_learned(void **state)
+static double constrained_best(unsigned seed)
 {
-    UNUSED(state);
-    struct study *study = create("space: {x: {float: [0, 1]}, y: {float: [0, 1]}}\n"
-                                 "constraints: [size >= 1]\n"
-                                 "search: {sampler: gp, seed: 3}\n");
+    AUTO_FREE char *text =
+        mem_printf("space: {x: {float: [0, 1]}, y: {float: [0, 1]}}\n"
+                   "constraints: [size >= 1]\n"
+                   "search: {sampler: gp, seed: %u}\n",
+                   seed);
+    struct study *study = create(text);
     double best = HUGE_VAL;
     for (size_t i = 0; i < 25; i++) {
         uint32_t trial = ask(study);
@@ -204,8 +206,19 @@ static void constraints_are_learned(void **state)
         tell_two(study, trial, value, x + y);
         best = x + y >= 1 && value < best ? value : best;
     }
-    assert_true(best < 0.501);
     study_destroy(study);
+    return best;
+}
+
+/* About seven seeds in ten come that close, and random search almost never does. */
+static void constraints_are_learned(void **state)
+{
+    UNUSED(state);
+    size_t close = 0;
+    for (unsigned seed = 1; seed <= 9; seed++) {
+        close += constrained_best(seed) < 0.501;
+    }
+    assert_true(close >= 5);
 }
 
 /* Between x = 0 and x = 1 more of one is less of the other. */

@@ -47,24 +47,28 @@ struct search {
     struct sweep_spec *spec;
     struct history history;
     double best;
+    uint64_t seed;
 };
 
 static struct suggest_request
 request_of(const struct search *search, const struct history *history, size_t rows)
 {
     return (struct suggest_request){ .space = search->spec->space,
-                                     .seed = 1,
+                                     .seed = search->seed,
                                      .trial = (uint32_t)rows,
                                      .history = history,
                                      .history_len = rows,
                                      .failures_teach = true };
 }
 
-static void
-search_run(struct search *search, const struct sampler_ops *ops, size_t trials)
+static void search_run(struct search *search,
+                       const struct sampler_ops *ops,
+                       size_t trials,
+                       uint64_t seed)
 {
     *search = (struct search){ .spec = spec_rig_space(SPACE, "open: true\n"),
-                               .best = HUGE_VAL };
+                               .best = HUGE_VAL,
+                               .seed = seed };
     history_init(&search->history, LEN);
     uint64_t cursor = 0;
     for (uint32_t trial = 0; trial < trials; trial++) {
@@ -93,7 +97,7 @@ static void conditions_match_the_program(void **state)
     UNUSED(state);
     struct search search;
     struct evidence evidence;
-    search_run(&search, &sampler_random, 60);
+    search_run(&search, &sampler_random, 60, 1);
     const struct space *space = search.spec->space;
     evidence_init(&evidence, space, &search.history, search.history.len);
     for (size_t i = 0; i < LEN; i++) {
@@ -121,7 +125,7 @@ static void suggestions_follow_from_the_rows(void **state)
                                         &sampler_cma };
     for (size_t k = 0; k < ARRAY_LEN(all); k++) {
         struct search search;
-        search_run(&search, all[k], 25);
+        search_run(&search, all[k], 25, 1);
         for (size_t rows = 1; rows < 25; rows += 4) {
             struct history copy;
             double x[2][LEN];
@@ -146,15 +150,17 @@ static void suggestions_follow_from_the_rows(void **state)
 static void auto_tunes_a_family_that_looks_poor(void **state)
 {
     UNUSED(state);
-    struct search search;
-    size_t pruned = 0;
-    search_run(&search, &sampler_auto, 45);
-    for (size_t row = 0; row < search.history.len; row++) {
-        pruned += search.history.state[row] == TRIAL_PRUNED ? 1 : 0;
+    for (uint64_t seed = 1; seed <= 5; seed++) {
+        struct search search;
+        size_t pruned = 0;
+        search_run(&search, &sampler_auto, 45, seed);
+        for (size_t row = 0; row < search.history.len; row++) {
+            pruned += search.history.state[row] == TRIAL_PRUNED ? 1 : 0;
+        }
+        assert_true(search.best < 0.1);
+        assert_true(pruned < 15); /* random search has a third */
+        search_fini(&search);
     }
-    assert_true(search.best < 0.1);
-    assert_true(pruned < 15); /* random search has a third */
-    search_fini(&search);
 }
 
 int main(void)
