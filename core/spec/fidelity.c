@@ -28,7 +28,7 @@ double fidelity_value(const struct space *space, size_t i, uint32_t level)
     /* People read these values, so a share is 0.11 instead of 0.111111. */
     if (level + 1 < FIDELITY_LEVELS && space_cardinality(space, i) == 0) {
         char text[NUM_TEXT_SIZE];
-        snprintf(text, sizeof text, "%.2g", value);
+        (void)snprintf(text, sizeof text, "%.2g", value);
         IGNORE_ERR(num_parse_f64(str_from(text), &value), "it was just printed");
     }
     return space_snap(space, i, value);

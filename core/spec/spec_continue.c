@@ -85,8 +85,10 @@ static struct continue_spec *read_continue(struct spec_item item)
     struct spec_item trials = spec_key(&map, "trials");
     self->best = trials.node == NULL ? 1 : 0;
     spec_u32(best, 1, CONTINUED_TRIALS_MAX, &self->best);
-    for (size_t i = 0; spec_list(trials, CONTINUED_TRIALS_MAX) && i < trials.node->len;
-         i++) {
+    size_t len = trials.node != NULL && spec_list(trials, CONTINUED_TRIALS_MAX)
+                     ? trials.node->len
+                     : 0;
+    for (size_t i = 0; i < len; i++) {
         vec_push(&self->trials, read_text(spec_at(trials, trials.node->items[i])));
     }
     self->takes_files = true;

@@ -370,6 +370,17 @@ static void secrets_free(struct sweep_spec *spec)
     mem_free(spec->secrets);
 }
 
+static void imports_free(struct sweep_spec *spec)
+{
+    for (size_t i = 0; i < spec->imports_len; i++) {
+        mem_free(spec->imports[i].sweep);
+        mem_free(spec->imports[i].file);
+        mem_free(spec->imports[i].study);
+        mem_free(spec->imports[i].metric);
+    }
+    mem_free(spec->imports);
+}
+
 void sweep_spec_destroy(struct sweep_spec *spec)
 {
     if (spec == NULL) {
@@ -396,12 +407,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
         mem_free(spec->tags[i].key);
         mem_free(spec->tags[i].value);
     }
-    for (size_t i = 0; i < spec->imports_len; i++) {
-        mem_free(spec->imports[i].sweep);
-        mem_free(spec->imports[i].file);
-        mem_free(spec->imports[i].study);
-        mem_free(spec->imports[i].metric);
-    }
+    imports_free(spec);
     spec_files_fini(spec);
     secrets_free(spec);
     continue_spec_cleanup(&spec->continues);
@@ -420,7 +426,6 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     mem_free(spec->table);
     mem_free(spec->enqueued);
     mem_free(spec->guess);
-    mem_free(spec->imports);
     mem_free(spec->sampler_options);
     mem_free(spec->stop_metric);
     stop_rules_fini(&spec->stop);

@@ -92,10 +92,8 @@ mutant(user_slots_ignored coordinator/engine/schedule/sched.c
   [==[engine->user_slots > 0 ? engine->user_slots + 1 : UINT32_MAX;]==])
 
 mutant(budget_overrun coordinator/engine/schedule/sched.c
-  [==[+ sweep->counts[TRIAL_RUNNING];
-    return begun < budget]==]
-  [==[;
-    return begun < budget]==])
+  [==[uint64_t begun = sweep_begun(sweep);]==]
+  [==[uint64_t begun = sweep_begun(sweep) - sweep->counts[TRIAL_RUNNING];]==])
 
 mutant(cursor_forgotten coordinator/engine/apply/apply.c
   [==[sweep->cursor = created->cursor;]==]
@@ -185,10 +183,8 @@ mutant(everybody_tells agent/engine/core_prepare.c
 
 # The history of several attempts.
 mutant(joined_ignored coordinator/engine/trials/continuation.c
-  [==[    if (joined != NULL && (joined->has_directory || trial->resumed)) {
-        return joined_value(]==]
-  [==[    if (joined != NULL && trial->number % 2 == 9) {
-        return joined_value(]==])
+[==[if (joined != NULL && (joined->has_directory || trial->resumed)) {]==]
+  [==[if (joined != NULL && trial->number % 2 == 9) {]==])
 
 mutant(joined_beyond_first_step coordinator/engine/trials/joined.c
   [==[size_t below = walk->limited ? best_at(part, walk->limit) : part->best.len;]==]
@@ -441,8 +437,8 @@ mutant(failed_link_is_ignored agent/saves/engine/saves.c
   [==[false]==])
 
 mutant(logs_do_not_follow agent/saves/engine/snapshots.c
-  [==[newest.files.len == 0 &&]==]
-  [==[summary.digest == 0 &&]==])
+  [==[newest.listing.files.len == 0]==]
+  [==[save_summary_of(newest.listing.files).digest == 0]==])
 
 mutant(unlisted_means_removed agent/saves/engine/rollback.c
   [==[(returns || live.is_incomplete)]==]

@@ -11,7 +11,7 @@ pool edit enqueue import retry exclude ls show top trials best plot importance f
 artifacts metrics models table compare lineage export ui report logs explain project replay
 reproduce confirm log serve score suggest should-stop rm gc backup move-home offload keygen
 invite doctor chaos version users groups tokens grant revoke grants whoami audit webhooks
-docs schema
+docs schema continue
 """.split()
 SUBCOMMANDS = {
     "models": """ls show versions add alias tag describe stage check importance drift image protect
