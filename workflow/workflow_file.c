@@ -33,20 +33,17 @@ static char *step_source(const struct workflow *workflow, size_t step)
 static enum err_code open_step(const struct workflow_file *file,
                                size_t step,
                                const char *text,
-                               bool has_results,
                                struct spec_file *file_out,
-                               struct sweep_spec **spec_out,
                                struct err *err)
 {
     AUTO_FREE char *source = step_source(file->workflow, step);
-    if (spec_file_from_text(text, source, file->directory, file_out, err) != ERR_OK
-        || (has_results && sources_pin(file_out, file->where, false, err) != ERR_OK)) {
+    if (spec_file_from_text(text, source, file->directory, file_out, err) != ERR_OK) {
         return err->code;
     }
     file_out->left_out = (const char *const *)file->left_out;
     file_out->is_local = file->is_local;
     file_out->left_out_len = file->left_out_len;
-    return spec_file_parse(file_out, NULL, spec_out, err);
+    return ERR_OK;
 }
 
 enum err_code workflow_file_step(const struct workflow_file *file,
@@ -59,8 +56,9 @@ enum err_code workflow_file_step(const struct workflow_file *file,
     AUTO_FREE char *text = step_text(file->workflow, step, results);
     AUTO_FREE char *source = step_source(file->workflow, step);
     *file_out = (struct spec_file){ .text = NULL };
-    if (open_step(file, step, text, results != NULL, file_out, spec_out, err)
-        == ERR_OK) {
+    if (open_step(file, step, text, file_out, err) == ERR_OK
+        && (results == NULL || sources_pin(file_out, file->where, false, err) == ERR_OK)
+        && spec_file_parse(file_out, NULL, spec_out, err) == ERR_OK) {
         return ERR_OK;
     }
     step_locate(file->workflow, step, text, source, err);
@@ -121,10 +119,12 @@ validate_step(const struct workflow_file *file, size_t step, struct spec_faults 
         self->kind != STEP_CHECK ? step_text(workflow, step, NULL) : mem_strdup("");
     struct spec_faults found = { .len = 0 };
     struct err fault = { 0 };
-    enum err_code code =
-        self->kind == STEP_CHECK
-            ? check_step_validate(self->check, &fault)
-            : open_step(file, step, text, false, &sweep, &spec, &fault);
+    enum err_code code = self->kind == STEP_CHECK
+                             ? check_step_validate(self->check, &fault)
+                             : open_step(file, step, text, &sweep, &fault);
+    if (code == ERR_OK && self->kind != STEP_CHECK) {
+        code = spec_file_parse(&sweep, NULL, &spec, &fault);
+    }
     if (code != ERR_OK && sweep.text != NULL) {
         find_all_faults(&sweep, &found);
     }
