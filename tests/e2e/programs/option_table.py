@@ -380,7 +380,7 @@ CLUSTERS = [
         Error(f"{line} --pool pbs [--partition a]", "unknown key 'partition'"),
         Error(f"{line} --pool slurm [--max-jobs 0]", "max_jobs"),
         Error(f"{line} --pool slurm [--max-waiting 0]", "max_waiting"),
-Error(f"{line} {NO_WEB} --pool slurm [--listen tcp://<taken>]", "in use"),
+        Error(f"{line} {NO_WEB} --pool slurm [--listen tcp://<taken>]", "in use"),
         Effect(f"{line} {NO_WEB} --pool ./site --listen tcp://127.0.0.1:* [--time 3h] "
                "[--before 'module load x']", "TIME_S=10800", "module load x", until="\nend",
                probe="home")]],

@@ -403,7 +403,8 @@ def checkpoints_outside_the_project(lab):
         text = lab.winnow("init", "-o", "-", sys.executable, "train.py", env={"HOME": home}).out
         flat = " ".join(text.replace('"', "").split())
         assert f"--lr={{lr}} {arguments} " in flat, text
-        assert (f"checkpoint: {{path: {path}, keep: true}}" if path else "checkpoint: auto") in flat, text
+        checkpoint = f"{{path: {path}, keep: true}}" if path else "auto"
+        assert f"checkpoint: {checkpoint}" in flat, text
 
 
 def programs_that_resume_automatically(lab):
