@@ -417,7 +417,9 @@ static int print_result(struct local *local, int status)
     }
     /* Only the summary has all trials of each version. */
     json_object_del(local->warnings.reported, WARNING_CODE_CHANGE);
-    json_object_del(local->warnings.reported, WARNING_UNITS); /* it doubts the winner */
+    /* These may change the winner. */
+    json_object_del(local->warnings.reported, WARNING_UNITS);
+    json_object_del(local->warnings.reported, WARNING_OVERRUN);
     int of_sweep =
         local_run_result_without(&where, local->sweep_id, true, config->quiet,
                                  local->warnings.reported, local->selected);

@@ -91,6 +91,7 @@ static inline bool artifact_is_passed_on(const char *path)
 #define TAG_SAVES_UNUSED      "winnow.checkpoint.unused"
 /* … and a resumed trial that trained too long. */
 #define TAG_SAVES_OVERRUN "winnow.checkpoint.overrun"
+#define WARNING_OVERRUN   "overrun"
 /* A warning in a tag of the sweep: an agent of an earlier release keeps no files. */
 #define TAG_FILES_OUTDATED_AGENT "winnow.files.outdated_agent"
 

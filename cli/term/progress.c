@@ -92,7 +92,9 @@ void progress_line(const struct progress *progress,
     output_clean(view->name, out);
     strbuf_addf(out, ": %llu", (unsigned long long)done_of(view));
     if (view->total > 0) {
-        strbuf_addf(out, "/%llu", (unsigned long long)view->total);
+        /* A trial that replaces an excluded one is beyond the budget. */
+        uint64_t total = view->total > done_of(view) ? view->total : done_of(view);
+        strbuf_addf(out, "/%llu", (unsigned long long)total);
     }
     strbuf_adds(out, " done");
     add_count(view->counts[TRIAL_PRUNED], "of them pruned", out);

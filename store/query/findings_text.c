@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* findings_text.c – formats each finding as a sentence. */
 #include "core/project_tags.h"
+#include "core/work_files.h"
 #include "store/query/internal.h"
 
 #include <math.h>
@@ -346,7 +347,7 @@ void findings_put_notes(json_t *findings)
              print_repeated);
     add_note(findings, "peak", json_object_get(findings, "peak"), print_peak);
     /* The curves of such a sweep have points that do not count. */
-    if (json_str(json_object_get(findings, "warnings"), "overrun") == NULL) {
+    if (json_str(json_object_get(findings, "warnings"), WARNING_OVERRUN) == NULL) {
         add_note(findings, "read", json_object_get(findings, "read"), print_read);
     }
     /* One note is enough, and the warning names the trials. */

@@ -335,7 +335,7 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, "no_snapshots", json_str(tags, TAG_SAVES_UNPROTECTED));
     put_first(warnings, "cut_save", json_str(tags, TAG_SAVES_CUT));
     put_first(warnings, "unused_checkpoint", json_str(tags, TAG_SAVES_UNUSED));
-    put_first(warnings, "overrun", json_str(tags, TAG_SAVES_OVERRUN));
+    put_first(warnings, WARNING_OVERRUN, json_str(tags, TAG_SAVES_OVERRUN));
     if (internal || metric == NULL || text == NULL) {
         return warnings;
     }
