@@ -52,7 +52,7 @@ static void log_write(struct trial *trial, const char *bytes, size_t n)
     trial_log_append(&trial->log, bytes, n, trial->agent->peer == 0);
 }
 
-/* Ends the log's last line, unless `writer` goes on with it. */
+/* Ends the log's last line, unless `writer` continues it. */
 static void log_end_line(struct trial *trial, const struct output *writer)
 {
     for (size_t i = 0; i < ARRAY_LEN(trial->outputs); i++) {

@@ -329,7 +329,7 @@ static int run(struct reproduction *repro, const struct opts *opts)
     return status;
 }
 
-/* The coordinator makes the file by itself, unless the project or the source is new. */
+/* The coordinator writes the file, unless the project or the source is new. */
 static enum err_code
 submit(const struct reproduction *repro, bool current, json_t **out, struct err *err)
 {

@@ -2,6 +2,9 @@
 /* cmd_continue.c – `winnow continue`: writes a sweep file, and hands it to `winnow
  * run`.
  */
+#include <errno.h>
+#include <stdio.h>
+
 #include "base/json_reader.h"
 #include "base/printable.h"
 #include "base/shell_word.h"
@@ -75,12 +78,35 @@ run_file(const struct opts *opts, size_t refs, const char *path, struct err *err
     return code;
 }
 
-/* In a script, `run` would start such a sweep anew. */
+/* In a script, `run` would start a new sweep instead. */
 static bool is_stopped(const struct where *where, const char *name)
 {
     AUTO_JSON json_t *sweep = NULL;
     return where_ask(where, "show", "ref", name, &sweep, NULL) == ERR_OK
            && strcmp(json_text(sweep, "state"), "stopped") == 0;
+}
+
+/* An earlier line's file may have been edited, so it is kept under another name. */
+static enum err_code
+write_file(const struct follow_up_file *file, bool is_quiet, struct err *err)
+{
+    AUTO_FREE char *backup = NULL;
+    for (unsigned i = 1; fsx_exists(text_or(backup, file->path)); i++) {
+        mem_free(backup);
+        backup = mem_printf("%s.%u", file->path, i);
+    }
+    if (backup != NULL && rename(file->path, backup) != 0) {
+        return err_set_errno(err, errno, "cannot rename '%s'", file->path);
+    }
+    if (fsx_write_output(file->path, file->text, strlen(file->text), err) != ERR_OK) {
+        return err->code;
+    }
+    if (backup != NULL) {
+        output_say("wrote %s; its previous version is %s", file->path, backup);
+    } else if (!is_quiet) {
+        output_say("wrote %s", file->path);
+    }
+    return ERR_OK;
 }
 
 static int cmd_continue(const struct opts *typed)
@@ -122,12 +148,8 @@ static int cmd_continue(const struct opts *typed)
     config.title = title;
     if (err.code != ERR_OK || further_draft(&config, &file, &err) != ERR_OK
         || (file.text != NULL
-            && fsx_write_output(file.path, file.text, strlen(file.text), &err)
-                   != ERR_OK)) {
+            && write_file(&file, opt_given(typed, OPT_QUIET), &err) != ERR_OK)) {
         return output_fail(&err);
-    }
-    if (file.text != NULL && !opt_given(typed, OPT_QUIET)) {
-        output_say("wrote %s", file.path);
     }
     if (file.text == NULL && !opt_given(typed, OPT_NEW)
         && is_stopped(&where, file.name)) {

@@ -26,7 +26,7 @@ struct trial_source {
     char *name, *run;
     uint32_t number, seed; /* as its program got them */
     char *output_dir;      /* its checkpoint directory, if that was kept; or NULL */
-    VEC(struct source_step) curve; /* of the objective; empty if that does not go on */
+    VEC(struct source_step) curve; /* of the objective; empty if it is not continued */
 };
 
 struct continue_spec {

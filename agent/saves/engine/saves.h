@@ -47,7 +47,7 @@ enum saves_event_kind {
 };
 
 enum saves_end {
-    SAVES_SUCCEEDED, /* by itself, so its open files are complete */
+    SAVES_SUCCEEDED, /* it exited with 0, so its open files are complete */
     SAVES_PAUSED,    /* it was stopped between two saves */
     SAVES_KILLED,
     SAVES_FAILED /* perhaps because of the files that it was given */

@@ -9,7 +9,7 @@
 #include "samplers/gp/cost/cost.h"
 
 enum {
-    REFIT_SHARE = 6, /* as in fit_cache.c, so that both mostly fit anew together */
+    REFIT_SHARE = 6, /* as in fit_cache.c, so that both mostly refit together */
     ROWS_MAX = 2000  /* among which results are sought */
 };
 

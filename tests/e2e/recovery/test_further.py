@@ -230,7 +230,17 @@ def users_choose_the_models_that_stay(lab):
     equal([has_model(lab, f"s/{n}") for n in range(3)], [False, False, True])
 
 
-main(trains_longer_and_evaluates, branches_or_starts_from_scratch, counts_steps_on,
+def other_options_keep_an_edited_file(lab):
+    search(lab)
+    further(lab, "s", "--args", "--epochs 3", "--name", "t")
+    edited = lab.read("p/t.yaml") + "# edited\n"
+    lab.write("p/t.yaml", edited)
+    assert "t.yaml.1" in further(lab, "s", "--args", "--epochs 4", "--name", "t", "--new")
+    equal(lab.read("p/t.yaml.1"), edited)
+
+
+main(other_options_keep_an_edited_file,
+     trains_longer_and_evaluates, branches_or_starts_from_scratch, counts_steps_on,
      survives_a_kill_and_protects_its_sources, resumes_after_stop,
      sets_an_entry_of_a_config_file, says_early_what_is_missing,
      continues_a_pruned_trial, reaches_an_agent_without_shared_files, copies_an_output_directory,
