@@ -146,6 +146,9 @@ static bool keeps_checkpoint(const struct trial *trial)
         || (run_of_number(trial->key.trial).run != 1 && !spec->once)) {
         return false;
     }
+    if (spec->population != NULL && trial->is_pruned) {
+        return true; /* copies start from it */
+    }
     bool stopped =
         trial->stopping
         && (end->term_sent || end->kill_sent || end->signalled || trial->told);

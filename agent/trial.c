@@ -484,6 +484,7 @@ launch_prepare(struct trial *trial, const struct agent_fx_start *start, struct e
         .run_id = &trial->run_id,
         .tracking_token = token,
         .x = start->x,
+        .member = start->member,
         .gpu_mask = trial->gpu_mask,
         .cpus = start->cpus,
         .work_dir = work_dir,

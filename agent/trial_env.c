@@ -55,19 +55,33 @@ env_add(struct strbuf *block, uint32_t *len, const char *name, const char *v)
  * itself may run in, and those that are set for each trial. */
 static bool env_is_replaced(const char *entry, const struct gpus *gpus)
 {
-    static const char *const names[] = { "PATH",           "WINNOW_EXE",
-                                         "WINNOW_SWEEP",   "WINNOW_TRIAL",
-                                         "WINNOW_ATTEMPT", "WINNOW_RUN_ID",
-                                         "WINNOW_SOCKET",  "WINNOW_TMP",
-                                         "WINNOW_PARAMS",  "WINNOW_ARTIFACTS",
-                                         "WINNOW_RESUME",  "PWD",
-                                         "OLDPWD",         "WINNOW_CHECKPOINT_DIR",
-                                         "WINNOW_NODES",   "WINNOW_NODELIST",
-                                         "WINNOW_SEED",    "WINNOW_REPEAT",
-                                         "WINNOW_ACCESS",  "WINNOW_CONFIG",
-                                         "WINNOW_COPY",    "WINNOW_ORIGINAL",
-                                         "WINNOW_JOIN",    SWEEP_TIME_VARIABLE,
-                                         "WINNOW_PROJECT", "WINNOW_PROJECT_SENT",
+    static const char *const names[] = { "PATH",
+                                         "WINNOW_EXE",
+                                         "WINNOW_SWEEP",
+                                         "WINNOW_TRIAL",
+                                         "WINNOW_ATTEMPT",
+                                         "WINNOW_RUN_ID",
+                                         "WINNOW_SOCKET",
+                                         "WINNOW_TMP",
+                                         "WINNOW_PARAMS",
+                                         "WINNOW_ARTIFACTS",
+                                         "WINNOW_RESUME",
+                                         "WINNOW_STOP_STEP",
+                                         "PWD",
+                                         "OLDPWD",
+                                         "WINNOW_CHECKPOINT_DIR",
+                                         "WINNOW_NODES",
+                                         "WINNOW_NODELIST",
+                                         "WINNOW_SEED",
+                                         "WINNOW_REPEAT",
+                                         "WINNOW_ACCESS",
+                                         "WINNOW_CONFIG",
+                                         "WINNOW_COPY",
+                                         "WINNOW_ORIGINAL",
+                                         "WINNOW_JOIN",
+                                         SWEEP_TIME_VARIABLE,
+                                         "WINNOW_PROJECT",
+                                         "WINNOW_PROJECT_SENT",
                                          OUTPUTS_NAME };
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (text_has_head(entry, names[i], '=')) {
@@ -297,6 +311,14 @@ void trial_env_fini(struct trial_env *env)
     mem_free(env->nodes);
 }
 
+/* A copy's files may be named after its first ancestor. */
+static uint32_t program_number(const struct trial_words *words)
+{
+    return spec_number_for_program(words->spec, words->spec->population != NULL
+                                                    ? words->member.origin
+                                                    : words->key.trial);
+}
+
 static void add_number(struct trial_launch *launch, const char *name, uint32_t value)
 {
     strbuf_addf(&launch->payload, "%s=%u", name, value);
@@ -513,12 +535,14 @@ static void add_env(struct trial_launch *launch,
         env_add(payload, &launch->envc, "WINNOW_CHECKPOINT_DIR", words->checkpoint_dir);
         env_add(payload, &launch->envc, "WINNOW_RESUME", words->resume ? "1" : "0");
     }
+    if (words->member.stop_step > 0) {
+        add_number(launch, "WINNOW_STOP_STEP", (uint32_t)words->member.stop_step);
+    }
     if (env->has_tracking) {
         env_add(payload, &launch->envc, "MLFLOW_RUN_ID", words->run_id->hex);
         env_add(payload, &launch->envc, "MLFLOW_TRACKING_TOKEN", words->tracking_token);
     }
-    struct run_of of =
-        run_of_number(spec_number_for_program(words->spec, words->key.trial));
+    struct run_of of = run_of_number(program_number(words));
     add_number(launch, "WINNOW_TRIAL", of.trial);
     add_number(launch, "WINNOW_REPEAT", of.run);
     add_number(launch, "WINNOW_SEED", words->seed);
@@ -550,7 +574,7 @@ struct command_setting trial_words_setting(const struct trial_words *words)
     return (struct command_setting){
         .folder = words->work_dir,
         .seed = words->seed,
-        .number = spec_number_for_program(words->spec, words->key.trial),
+        .number = program_number(words),
         .attempt = words->key.attempt,
         .run_id = words->run_id->hex,
         .artifacts = words->artifacts_dir,

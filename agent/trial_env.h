@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "base/strbuf.h"
 #include "core/ids.h"
+#include "core/message.h"
 #include "core/spec/command.h"
 #include "core/spec/environment.h"
 
@@ -70,6 +71,7 @@ struct trial_words {
     const struct run_id *run_id;
     const char *tracking_token; /* MLFLOW_TRACKING_TOKEN */
     const double *x;
+    struct member_start member;
     uint64_t gpu_mask;
     uint32_t cpus;            /* that it should use; 0: nothing is said */
     const char *work_dir;     /* where it runs */

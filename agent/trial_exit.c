@@ -58,7 +58,9 @@ void trial_report_exit(struct trial *trial,
         .resumable = trial->checkpoint_dir != NULL,
         .ended = { .exit_status = news->exit_code,
                    .signal = news->signal,
-                   .checkpoint_changed = interrupted && trial->has_saved,
+                   .checkpoint_changed =
+                       (interrupted || trial->sweep->spec->population != NULL)
+                       && trial->has_saved,
                    .whole_job =
                        mono_before(trial->started_at, trial->agent->whole_job_start),
                    .steps_counted = steps_were_counted(trial),

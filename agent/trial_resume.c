@@ -37,6 +37,7 @@ struct trial_resume {
     void (*on_open)(struct trial *trial);
     char *latest_path;
     const struct trial_source *source; /* whose files it starts from; NULL: none */
+    struct trial_source member; /* that source, in a population; owns its strings */
     /* Until they are imported: an archive from another machine, or the source's files.
      */
     json_t *downloaded;
@@ -159,9 +160,9 @@ import_source(struct trial_resume *self, const json_t *artifacts, struct err *er
     const struct trial_source *source = self->source;
     const struct source_files files = { spec, source, artifacts };
     AUTO_FREE char *state =
-        source->curve.len > 0 ? metric_state_counting_from(
-            spec->objective.metric, source->curve.ptr[source->curve.len - 1].step + 1)
-                              : NULL;
+        source->next_step > 0
+            ? metric_state_counting_from(spec->objective.metric, source->next_step)
+            : NULL;
     checkpoint_save_state(self->trial->checkpoint_dir, state);
     return trial_saves_import_source(&self->saves, &files, err) == ERR_OK
                ? ERR_OK
@@ -312,6 +313,29 @@ static void on_downloaded(struct trial *trial, json_t *files, const struct err *
     open_files(trial);
 }
 
+/* NULL: it has none. */
+static const struct trial_source *find_source(struct trial_resume *self)
+{
+    const struct trial *trial = self->trial;
+    const struct sweep_spec *spec = trial->sweep->spec;
+    const struct member_start *member = &trial->start.member;
+    if (member->source == 0) {
+        return spec_source_of_files(spec, trial->key.trial);
+    }
+    uint32_t number = member->source - 1;
+    struct run_id sweep = { 0 };
+    memcpy(sweep.hex, trial->sweep->sweep_id, sizeof sweep.hex);
+    self->member = (struct trial_source){
+        mem_printf("trial %u", number), mem_strdup(run_id_of_trial(&sweep, number).hex),
+        .next_step = min_i64(member->source_step, INT64_MAX - 1) + 1
+    };
+    if (spec->run.keeps_checkpoint_dir) {
+        self->member.output_dir =
+            mem_printf("%s/%s/%u", trial->sweep->checkpoint_path, sweep.hex, number);
+    }
+    return &self->member;
+}
+
 void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
 {
     struct checkpoint checkpoint = { 0 };
@@ -328,9 +352,8 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
     trial->resume = mem_alloc(sizeof *trial->resume);
     *trial->resume = (struct trial_resume){ .trial = trial,
                                             .on_open = done,
-                                            .source = spec_source_of_files(
-                                                trial->sweep->spec, trial->key.trial),
                                             .progress.best_loss = INFINITY };
+    trial->resume->source = find_source(trial->resume);
     trial_saves_init(&trial->resume->saves, checkpoint.dir, trial->key.attempt,
                      config_of(trial));
     if (trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO && !checkpoint.is_in_home
@@ -352,7 +375,9 @@ void trial_resume_open(struct trial *trial, void (*done)(struct trial *trial))
  * that start fails too. */
 bool trial_resume_keeps_curve(const struct trial *trial)
 {
-    return (trial->resumed && !(trial->resume != NULL && trial->resume->is_from_source))
+    bool has_others_files = trial->resume != NULL && trial->resume->is_from_source
+                            && trial->start.member.source != trial->key.trial + 1;
+    return (trial->resumed && !has_others_files)
            || (trial->resume != NULL && trial->resume->saves.engine.start.is_fallback
                && trial->sweep->spec->rules < 10);
 }
@@ -508,7 +533,7 @@ static void continue_curve(struct trial *trial, const struct agent_point *first)
 {
     const struct trial_resume *self = trial->resume;
     const struct trial_source *source = self->source;
-    if (source == NULL || source->curve.len == 0 || !trial->resumed
+    if (source == NULL || source->next_step == 0 || !trial->resumed
         || (!self->is_from_source && trial->start.gap_step > 0)) {
         return;
     }
@@ -525,7 +550,8 @@ static void continue_curve(struct trial *trial, const struct agent_point *first)
             &(struct agent_event){ .kind = AGENT_EV_POINTS,
                                    .serial = trial->serial,
                                    .as.points = { points.ptr, .len = points.len } });
-    } else if (source->curve.ptr[source->curve.len - 1].step > first->step) {
+    } else if (source->next_step - 1 > first->step
+               && (source->curve.len > 0 || first->step <= 1)) {
         report_notice(trial, SAVES_NOTICE_IGNORED_SOURCE);
     }
 }
@@ -711,6 +737,9 @@ void trial_resume_destroy(struct trial_resume *self)
     if (self != NULL) {
         trial_saves_fini(&self->saves);
         mem_free(self->latest_path);
+        mem_free(self->member.name);
+        mem_free(self->member.run);
+        mem_free(self->member.output_dir);
         json_decref(self->downloaded);
         mem_free(self->choice.dir);
         mem_free(self);

@@ -141,6 +141,14 @@ struct msg_sweep {
     bool preload;              /* run.preload, which `spec` lacks */
 };
 
+/* For a member of a population; otherwise zeroed. */
+struct member_start {
+    int64_t stop_step;   /* the program may exit after it */
+    uint32_t origin;     /* its first ancestor, whose number the program gets */
+    uint32_t source;     /* 1 + the trial whose stored files it needs if it has none */
+    int64_t source_step; /* the last one of that trial, which may be itself */
+};
+
 struct msg_assign {
     struct attempt_key key;
     struct run_id run_id;
@@ -154,6 +162,7 @@ struct msg_assign {
     uint32_t seed;
     bool may_download; /* the coordinator may have a save from another agent */
     int64_t gap_step;  /* a first report at this step skips one; 0: unknown */
+    struct member_start member;
 };
 
 struct msg_stop {

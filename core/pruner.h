@@ -75,6 +75,7 @@ struct prune_view {
     bool judged; /* the agent held the report against its limits: rules that have any
                     record their rungs, but stop nothing */
     uint32_t sweep_rules; /* SWEEP_RULES by which the sweep prunes */
+    int64_t pause_step;   /* where a member of a population waits next; 0: nowhere */
     /* For forecasts: */
     const struct space *space; /* NULL: the sweep began before SWEEP_RULES 3 */
     bool sampler_learns;
@@ -131,6 +132,9 @@ struct pruner_ops {
     /* It may stop a trial at its first report even if that is a last step. A fixed
      * limit would otherwise never apply to programs that report once. */
     bool judges_single_report;
+
+    /* See core/spec/population.h. It promotes, but has no `passes`. */
+    bool trains_population;
 
     /* Options that do not fit together; the message names them. May be NULL. */
     enum err_code (*check)(const double *options, struct err *err);

@@ -241,6 +241,7 @@ static void pack_record(struct packer *packer, struct record *record)
         return;
     case REC_MODEL:
     case REC_EXCLUDED:
+    case REC_POPULATION:
     case REC_RUNG:
     case REC_SESSION:
     case REC_SWEEP_STATE:
@@ -328,7 +329,7 @@ void verdict_print(const struct rec_verdict *verdict,
     } else if (!isnan(verdict->threshold)) {
         bool tied = verdict->value == verdict->threshold;
         strbuf_addf(out, " is %s than %s", tied ? "no better" : "worse", limit);
-    } else if (!isnan(verdict->value)) {
+    } else if (!isnan(verdict->value) && verdict->rung >= 0) {
         strbuf_adds(out, ", where nobody goes on yet");
     }
     if (verdict->compared > 0) {

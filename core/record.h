@@ -63,7 +63,8 @@
     X(LATE_END, 29)     /* the last report of a lost attempt arrived; as.ended */      \
     X(TAKEN, 30)        /* a trial's program asked for parameters of an open space */  \
     X(EXCLUDED, 31)     /* a trial's result is ignored, or counts again; cause: why */ \
-    X(FILES_RANKED, 32) /* the store applies `keep_files`; not stored itself */
+    X(FILES_RANKED, 32) /* the store applies `keep_files`; not stored itself */        \
+    X(POPULATION, 33)   /* a member waits or is replaced, or all are ranked */
 
 #define RECORD_ENUM(suffix, number) REC_##suffix = (number),
 enum record_kind {
@@ -136,7 +137,8 @@ struct rec_note {
  *      {checkpoint_dir}; files may have `run.checkpoint.keep` and `run.epochs`; a
  *      resumed trial ends where undisturbed ones do; a final value without a step
  *      gets its curve's last one; `auto` and `gp` learn scales and divergence,
- *      and weigh durations against `budget.time`; a parameter may be a fidelity
+ *      and weigh durations against `budget.time`; a parameter may be a fidelity;
+ *      the pruner may be `pbt`
  * Agents report the newest rules that they know, so raise the number also for a key
  * that they must understand (spec_needs_agent). */
 #define SWEEP_RULES 11u
@@ -235,6 +237,8 @@ struct rec_trial_created {
     bool by_user;  /* enqueued, and not by the file's list */
     bool guess;    /* enqueued: it is the guess of the file */
     bool related;  /* enqueued: a good point of the task that record.cause names */
+    uint32_t
+        source; /* enqueued: 1 + the member of a population that it copies; 0: none */
     struct run_id run_id;
     const struct rec_param *params; /* the active parameters as people see them */
     size_t params_len;
@@ -411,6 +415,20 @@ struct rec_excluded {
     bool continues; /* the next record is of the same command */
 };
 
+/* The numbers are stored. */
+enum population_event {
+    POPULATION_ARRIVED,  /* the attempt, which ends next, has reached its rung */
+    POPULATION_RANKED,   /* at the rung `step`; the copies and the replaced follow */
+    POPULATION_REPLACED, /* the waiting trial stays pruned; cause: why */
+    POPULATION_EVENT_NR
+};
+
+struct rec_population {
+    enum population_event event;
+    int64_t step;
+    double value; /* of the objective at that step, for an arrival */
+};
+
 struct rec_artifacts_dropped {
     const char *path; /* base/glob.h: those that it names … */
     uint32_t keep;    /* … but the newest so many */
@@ -497,10 +515,17 @@ struct record {
         struct keep_ranking files_ranked;
         struct rec_model model;
         struct rec_excluded excluded;
+        struct rec_population population;
         struct rec_pool pool;
         struct rec_job job;
     } as;
 };
+
+static inline bool record_replaces_member(const struct record *record)
+{
+    return record->kind == REC_POPULATION
+           && record->as.population.event == POPULATION_REPLACED;
+}
 
 /* Copies `record` and everything it points to into one new heap object. */
 struct record *record_clone(const struct record *record);

@@ -29,6 +29,8 @@ extern const struct pruner_ops pruner_threshold;
 extern const struct pruner_ops pruner_patience;
 /* Folds or seeds compared in pairs with the best trial's; see wilcoxon.c. */
 extern const struct pruner_ops pruner_wilcoxon;
+/* Population-based training. */
+extern const struct pruner_ops pruner_pbt;
 
 /* True when the newest step is the trial's last, and the first it reported at or behind
  * the latest multiple of `interval` counted from `warmup`. */

@@ -292,6 +292,7 @@ static void apply_record(struct store *store, const struct record *record)
     case REC_ARTIFACTS_DROPPED:
     case REC_MODEL:
     case REC_EXCLUDED:
+    case REC_POPULATION:
     case REC_POOL:
     case REC_JOB:
         apply_event(store, record);

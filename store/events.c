@@ -255,6 +255,7 @@ static void trial_created(struct codec *c, struct rec_trial_created *r)
     FLAG(RELATED, r->related);
     COLUMN(NUMBER, r->cursor);
     COLUMN(NUMBER2, r->history);
+    COLUMN(STATE, r->source);
     bool has_progress = r->progress.slots != 0 && r->x_len > 0;
     FLAG(HAS_PROGRESS, has_progress);
     if (!has_progress) {
@@ -455,6 +456,13 @@ static void excluded(struct codec *c, struct rec_excluded *r)
     FLAG(STANDBY, r->standby);
 }
 
+static void population(struct codec *c, struct rec_population *r)
+{
+    ENUM(REASON, r->event, POPULATION_EVENT_NR);
+    COLUMN(NUMBER, r->step);
+    VALUE(r->value);
+}
+
 static void model(struct codec *c, struct rec_model *r)
 {
     COLUMN(NUMBER, r->trial);
@@ -524,6 +532,7 @@ static bool record_row(struct codec *c, struct record *r)
         KIND(ARTIFACTS_DROPPED, artifacts_dropped);
         KIND(MODEL, model);
         KIND(EXCLUDED, excluded);
+        KIND(POPULATION, population);
         KIND(POOL, pool);
         KIND(JOB, job);
     case REC_ENDED:

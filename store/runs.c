@@ -177,6 +177,8 @@ void runs_note(struct batch *batch, const struct record *record)
             record->as.trial_state.runs.len > 0 ? &record->as.trial_state : NULL;
     } else if (record->kind == REC_EXCLUDED) {
         run->excluded = &record->as.excluded;
+    } else if (record_replaces_member(record)) {
+        run->replaced = record->cause;
     }
     if (record->key.attempt != 0) {
         struct attempt_change *attempt =
@@ -434,6 +436,12 @@ static void write_run(struct store *store, const struct run_change *run)
     }
     if (run->excluded != NULL) {
         write_exclusion(store, run);
+    }
+    if (run->replaced != NULL) {
+        struct stmt *stmt = stmt_of(&store->db, SQL_RUN_END_PHASE, run->run);
+        bind_i64(stmt, PHASE_STANDBY);
+        bind_text(stmt, run->replaced);
+        stmt_do(stmt);
     }
     write_results(store, run);
     if (run->attempts > 1) {

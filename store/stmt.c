@@ -24,6 +24,7 @@
 #include "core/matrix_tags.h"
 #include "core/optuna_tags.h"
 #include "core/seed_tags.h"
+#include "core/spec/population.h"
 #include "core/spec/spec_continue.h"
 #include "core/tracking/tracking.h"
 #include "core/vocabulary.h"

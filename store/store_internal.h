@@ -242,6 +242,7 @@ struct run_change {
     const struct rec_ended *end; /* with the objective; NULL: none */
     const struct rec_trial_state *over;  /* all runs of the trial are; NULL: not so */
     const struct rec_excluded *excluded; /* the newest; NULL: none */
+    const char *replaced; /* why it left its population; NULL: it did not */
     const char *cause;
     int64_t start_ms;       /* 0: unknown */
     int64_t end_ms;         /* 0: not ended */

@@ -402,6 +402,7 @@ struct agent_fx_start {
     uint32_t seed;
     bool may_download;
     int64_t gap_step;
+    struct member_start member;
 };
 
 struct agent_fx_term {

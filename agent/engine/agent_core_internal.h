@@ -133,6 +133,7 @@ struct attempt {
     struct list_node queue_node; /* in core.queue or sweep.prefetched */
     struct list_node place_node; /* in sweep.places: ended, its place not taken */
     int64_t gap_step;
+    struct member_start member;
     bool may_download;
     bool prefetch;
     bool has_seed; /* as in msg_assign */

@@ -114,6 +114,7 @@ void start_ask(struct agent_core *core, const struct attempt *attempt)
                                  .fresh = attempt->fresh,
                                  .may_download = attempt->may_download,
                                  .gap_step = attempt->gap_step,
+                                 .member = attempt->member,
                                  .has_seed = attempt->has_seed,
                                  .seed = attempt->seed };
 }
@@ -367,6 +368,7 @@ void on_assign(struct agent_core *core, const struct msg_assign *ev)
     attempt->fresh = ev->fresh;
     attempt->may_download = ev->may_download;
     attempt->gap_step = ev->gap_step;
+    attempt->member = ev->member;
     attempt->has_seed = ev->has_seed;
     attempt->seed = ev->seed;
     attempt->revision = ev->revision;

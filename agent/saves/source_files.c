@@ -8,11 +8,16 @@
 #include "base/sys/fsx.h"
 #include "core/work_files.h"
 
-static bool matches_pattern(const struct continue_spec *spec, const char *path)
+/* Of the source's `artifacts`. */
+static bool matches_pattern(const struct sweep_spec *spec, const char *path)
 {
+    const struct continue_spec *other = spec->continues;
+    size_t len = other != NULL ? other->patterns.len : spec->artifacts_len;
     bool found = false;
-    for (size_t i = 0; i < spec->patterns.len && !found; i++) {
-        found = glob_match(str_from(spec->patterns.ptr[i]), str_from(path));
+    for (size_t i = 0; i < len && !found; i++) {
+        const char *pattern =
+            other != NULL ? other->patterns.ptr[i] : spec->artifacts[i].path;
+        found = glob_match(str_from(pattern), str_from(path));
     }
     return found;
 }
@@ -21,7 +26,7 @@ bool source_files_include(const struct sweep_spec *spec, const char *artifact)
 {
     return artifact_is_passed_on(artifact)
            || (text_has_head(artifact, CONFIG_ARTIFACTS_DIR, '/')
-               && matches_pattern(spec->continues, artifact));
+               && matches_pattern(spec, artifact));
 }
 
 /* The file's name in its place; owned. */
@@ -29,7 +34,7 @@ static char *
 locate(const struct sweep_spec *spec, const char *path, enum file_place *place_out)
 {
     if (!artifact_is_work_file(path)) {
-        bool is_matched = matches_pattern(spec->continues, path);
+        bool is_matched = matches_pattern(spec, path);
         *place_out = is_matched ? PLACE_PROJECT : PLACE_ARTIFACTS;
         return is_matched && spec->project.workdir != NULL
                    ? fsx_path_join(spec->project.workdir, path)

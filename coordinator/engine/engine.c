@@ -27,6 +27,7 @@
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
 #include "core/internal_sweep.h"
+#include "core/spec/population.h"
 
 /* The two clocks are read one after the other, so a smaller change is not a jump. */
 #define CLOCK_JUMP_MS_MIN 1000
@@ -540,6 +541,11 @@ void engine_summary(const struct engine *engine,
         .is_unheld = sweep->is_unheld,
         .is_internal = internal_sweep_matches(sweep->spec->name, sweep->spec->text),
     };
+    if (sweep->spec->population != NULL) {
+        summary_out->last_step = sweep->spec->population->max;
+        summary_out->step = sweep->end == SWEEP_END_TRIED ? summary_out->last_step
+                                                          : sweep->stopping.ranked_step;
+    }
     if (engine->disk_full && sweep->state == SWEEP_RUNNING) {
         summary_out->cause = cause_text(CAUSE_DISK_FULL);
     }

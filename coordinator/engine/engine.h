@@ -77,7 +77,8 @@ struct sweep_summary {
     const char *cause;   /* borrowed, NULL when none */
     bool paused_by_user; /* else it paused itself */
     uint32_t counts[TRIAL_STATE_NR];
-    uint64_t trials_total; /* 0: bounded by time only */
+    uint64_t trials_total;   /* 0: bounded by time only */
+    int64_t step, last_step; /* that a population has passed, and its `max`; else 0 */
     bool has_best;
     double best_value;
     uint32_t best_trial; /* without has_best: the one closest to the constraints */

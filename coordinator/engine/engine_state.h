@@ -23,6 +23,7 @@
 struct agent;
 struct agent_index;
 struct cells;
+struct member;
 struct sweep;
 struct taken;
 struct trial;
@@ -89,6 +90,9 @@ struct attempt {
     bool has_shared_gpu;  /* with another attempt, at any time */
     bool has_whole_gpu;   /* although its file may ask for a fraction */
     int64_t stop_step;    /* at which a rule stopped it */
+    int64_t pause_step;   /* its population's rung when it was assigned; 0: none */
+    int64_t first_report_ms,
+        last_report_ms; /* of the objective, by its agent's clock */
     struct advice advice;
     struct reducer seen;  /* of the objective … */
     struct reducer *more; /* … and of what else the sweep gathers; owned */
@@ -287,6 +291,7 @@ struct trial {
     double
         *more; /* what else the sweep gathers, NaN: not known; owned, NULL: nothing */
     struct joined *joined;       /* NULL: no attempt can continue earlier ones */
+    struct member *member;       /* see population.h; may be NULL */
     struct taken *taken;         /* see apply_taken.c; NULL: nothing */
     struct attempt *live;        /* NULL: none */
     place_list failed_on;        /* in order, so the first is a node */
@@ -332,6 +337,11 @@ struct finished_trial {
     double loss; /* of its own run */
 };
 
+/* Sums over the attempts of a population that ended at a rung. */
+struct restart_costs {
+    double count, training_ms, other_ms;
+};
+
 /* What early stopping compares a trial with; see engine_stop.c. */
 struct stopping {
     uint32_t since; /* revision from which on it looks at the same metric */
@@ -343,8 +353,11 @@ struct stopping {
     VEC(double) finished_losses;           /* their objective, less is better */
     VEC(struct curve_part) finished_parts; /* in the order of all_finished */
     struct standby standby;                /* trials that may be promoted */
-    bool lacks_curves;                     /* they are still only in the store */
-                                           /* not recorded, see engine_promote.c: */
+    int64_t ranked_step; /* the rung at which a population was last ranked … */
+    size_t first_copy;   /* … and the number of trials before that */
+    struct restart_costs restarts;      /* not recorded */
+    bool lacks_curves;                  /* they are still only in the store */
+                                        /* not recorded, see engine_promote.c: */
     struct promotion_cache *promotions; /* owned; NULL: no trial was on standby yet */
     VEC(struct left_files) let_go;      /* whose agents must be notified */
     /* … and engine_limits.c: */

@@ -32,6 +32,7 @@
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/engine_project.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/internal_sweep.h"
 
@@ -89,7 +90,8 @@ static void set_state(struct engine *engine,
                       const char *cause,
                       struct effects *effects)
 {
-    to.ends_standby = sweep_state_is_final(to.state) && sweep->stopping.standby.len > 0;
+    to.ends_standby = sweep_state_is_final(to.state) && sweep->stopping.standby.len > 0
+                      && sweep->spec->population == NULL;
     struct record record = { .kind = REC_SWEEP_STATE,
                              .key = { .sweep = sweep->key },
                              .run_key = sweep->run_key,
@@ -181,6 +183,9 @@ static char *cause_of(const struct sweep *sweep, enum sweep_end end)
     char gain[NUM_TEXT_SIZE];
     if (sweep->spec->once) {
         return mem_strdup("its command succeeded");
+    }
+    if (end == SWEEP_END_TRIED && sweep->spec->population != NULL) {
+        return mem_strdup("its population has finished");
     }
     if (end != SWEEP_END_PATIENCE) {
         return mem_strdup(sweep_end_text(end));
@@ -347,9 +352,12 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
         if (!sweep_is_used_up(engine, sweep, &end)) {
             return;
         }
-    } else if (sweep_wants(engine, sweep) == 0 && sweep_is_exhausted(sweep)
-               && !sweep_goes_on(sweep)) {
-        end = SWEEP_END_TRIED;
+    } else {
+        population_reconcile(engine, sweep, effects);
+        bool is_closed = sweep_is_exhausted(sweep) || sweep->spec->population != NULL;
+        if (is_closed && sweep_wants(engine, sweep) == 0 && !sweep_goes_on(sweep)) {
+            end = SWEEP_END_TRIED;
+        }
     }
     if (end == SWEEP_END_NONE || sweep->live > 0 || sweep->moves_waiting > 0
         || sweep->queue.len + sweep->held.len > 0) {
@@ -358,6 +366,10 @@ reconcile_running(struct engine *engine, struct sweep *sweep, struct effects *ef
     if (sweep->spec->once && sweep->counts[TRIAL_FINISHED] == 0) {
         engine_set_sweep_state(engine, sweep, SWEEP_FAILED,
                                "its command did not finish", effects);
+    } else if (sweep->spec->population != NULL && end == SWEEP_END_TRIED
+               && sweep->counts[TRIAL_FINISHED] == 0) {
+        engine_set_sweep_state(engine, sweep, SWEEP_FAILED,
+                               "no member of its population is left", effects);
     } else {
         AUTO_FREE char *cause = cause_of(sweep, end);
         set_state(engine, sweep,

@@ -75,6 +75,10 @@ static void put_summary(const struct sweep_selection *selection, json_t *out)
     json_put_str(out, "state", sweep_state_name(summary->state));
     json_put_bool(out, "by_user", summary->paused_by_user);
     json_put_i64(out, "total", (int64_t)summary->trials_total);
+    if (summary->last_step > 0) {
+        json_put_i64(out, "step", summary->step);
+        json_put_i64(out, "last_step", summary->last_step);
+    }
     json_put_i64(out, "live", summary->live);
     json_put_bool(out, "registers", summary->registers);
     for (enum trial_state state = 0; state < TRIAL_STATE_NR; state++) {

@@ -21,7 +21,7 @@ static char *extend(const struct sweep_standing *sweep)
     if (sweep->spec->once) {
         return mem_printf("winnow reproduce %s/0", ref);
     }
-    if (sweep->spec->continues != NULL
+    if ((sweep->spec->continues != NULL || sweep->spec->population != NULL)
         && (sweep->end == SWEEP_END_NONE || sweep->end == SWEEP_END_TRIED)) {
         return mem_printf("winnow continue %s", ref);
     }

@@ -44,6 +44,7 @@ static void read_curve(struct spec_item item, struct trial_source *source)
             return;
         }
         vec_push(&source->curve, point);
+        source->next_step = point.step < INT64_MAX ? point.step + 1 : 0;
     }
 }
 

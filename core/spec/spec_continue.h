@@ -27,6 +27,7 @@ struct trial_source {
     uint32_t number, seed; /* as its program got them */
     char *output_dir;      /* its checkpoint directory, if that was kept; or NULL */
     VEC(struct source_step) curve; /* of the objective; empty if it is not continued */
+    int64_t next_step;             /* after that curve; 0: there is none */
 };
 
 struct continue_spec {

@@ -25,7 +25,8 @@ static char *original_number(const struct spec_reproduce *of)
             ? yaml_get(root, "tags")
             : NULL;
     const struct yaml_node *tag = tags != NULL ? yaml_get(tags, TAG_TRIAL) : NULL;
-    uint64_t number = run_of_number(of->number).trial;
+    uint64_t number =
+        of->schedule != NULL ? of->origin : run_of_number(of->number).trial;
     if (tag != NULL && tag->text != NULL) {
         IGNORE_ERR(num_parse_u64(str_from(tag->text), &number), "then it is ignored");
     }
@@ -109,6 +110,18 @@ static enum err_code keep_source(const struct spec_reproduce *of,
                : err->code;
 }
 
+/* A population's only member restarts where the original's ancestors did. */
+static enum err_code
+set_pruner(const struct spec_reproduce *of, char **text, struct err *err)
+{
+    if (of->schedule == NULL) {
+        return spec_text_replace(text, "stop", "{pruner: none}", err);
+    }
+    return spec_text_replace(text, "stop.population", "1", err) == ERR_OK
+               ? spec_text_replace(text, "stop.schedule", of->schedule, err)
+               : err->code;
+}
+
 enum err_code
 spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err *err)
 {
@@ -126,13 +139,12 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     } changes[] = {
         { "name", name },
         { "search", search },
-        { "budget", "{trials: 1}" },
-        { "stop", "{pruner: none}" },
+        { "budget", of->schedule != NULL ? "{}" : "{trials: 1}" },
         { "enqueue", points },
         { "tags." TAG_REPRODUCES, of->run_id },
         { "tags." TAG_TRIAL, number },
     };
-    enum err_code code = ERR_OK;
+    enum err_code code = set_pruner(of, &text, err);
     for (size_t i = 0; i < ARRAY_LEN(changes) && code == ERR_OK; i++) {
         code = spec_text_replace(&text, changes[i].key, changes[i].value, err);
     }
@@ -145,8 +157,8 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
         const struct spec_key_names dropped = spec_keys_with(KEY_NOT_REPRODUCED);
         AUTO_CONTINUE_SPEC struct continue_spec *continues = continue_spec_stored(text);
         for (size_t i = 0; i < dropped.len; i++) {
-            /* A trial with a source resumes even in its first attempt. */
-            IGNORE_ERR((continues == NULL
+            /* These resume even without an interruption. */
+            IGNORE_ERR(((continues == NULL && of->schedule == NULL)
                         || !str_starts(str_from(dropped.ptr[i]), STR_LIT("run.resume")))
                            && spec_text_replace(&text, dropped.ptr[i], NULL, NULL),
                        "the file does not have the key");

@@ -8,12 +8,16 @@
 struct sweep_spec;
 
 struct spec_reproduce {
-    const char *text;                /* the file that the trial ran with */
-    const char *name;                /* of its sweep */
-    uint32_t number;                 /* core/repeat.h: also of a further run */
-    const char *run_id;              /* of the trial */
-    const char *seed;                /* its TAG_SEED; NULL: it has none */
-    const char *point;               /* its parameters as one mapping of YAML */
+    const char *text;   /* the file that the trial ran with */
+    const char *name;   /* of its sweep */
+    uint32_t number;    /* core/repeat.h: also of a further run */
+    const char *run_id; /* of the trial */
+    const char *seed;   /* its TAG_SEED; NULL: it has none */
+    const char *point;  /* its parameters as one mapping of YAML */
+    /* In a population: `stop.schedule` as YAML, which starts at the trial `origin`.
+     * `point` is that trial's. NULL: the sweep has none. */
+    const char *schedule;
+    uint32_t origin;
     const struct sweep_spec *newest; /* file of its sweep; may be NULL */
 };
 

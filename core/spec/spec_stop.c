@@ -12,10 +12,12 @@
 #include "base/mem.h"
 #include "base/vec.h"
 #include "core/promote.h"
+#include "core/spec/population.h"
 #include "core/spec/spec_option.h"
 
 struct stop_reader {
     const struct pruner_registry *pruners;
+    struct sweep_spec *spec;
     VEC(const struct yaml_node *) nodes; /* of the rules read and to read, in order */
     VEC(struct stop_rule) rules;
 };
@@ -107,6 +109,9 @@ static void read_rule(struct stop_reader *s, struct spec_item item)
         spec_key(&map, "advisory");
     }
     read_options(&map, &rule);
+    if (rule.ops->trains_population) {
+        spec_read_population(&map, rule.options, s->spec);
+    }
     list_children(s, &map, &rule);
     spec_map_end(&map);
     vec_push(&s->rules, rule); /* also a half-read one: freed with the others */
@@ -129,7 +134,7 @@ void spec_read_stop(struct spec_item item,
                     const struct pruner_registry *pruners,
                     struct sweep_spec *spec)
 {
-    struct stop_reader s = { .pruners = pruners };
+    struct stop_reader s = { .pruners = pruners, .spec = spec };
     if (item.node != NULL) {
         /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
         vec_push(&s.nodes, item.node);
@@ -157,17 +162,22 @@ void spec_check_promotion(struct spec_item item, const struct sweep_spec *spec)
     if (rule == NULL) {
         return;
     }
+    const char *key = rule->ops->trains_population ? "pruner: pbt" : "mode: promote";
     if (spec->stop_advisory) {
-        spec_fail(item, "'mode: promote' must stop trials at each rung, which "
-                        "'advisory: true' prevents; remove one of the two");
+        spec_fail(item,
+                  "'%s' must stop trials at each rung, which 'advisory: true' "
+                  "prevents; remove one of the two",
+                  key);
     } else if (spec->run.checkpoint == CHECKPOINT_NONE) {
-        spec_fail(
-            item,
-            "'mode: promote' resumes pruned trials from their checkpoints; add 'run: "
-            "{checkpoint: auto}'");
+        spec_fail(item,
+                  "'%s' resumes pruned trials from their checkpoints; add 'run: "
+                  "{checkpoint: auto}'",
+                  key);
     } else if (spec->command == NULL) {
-        spec_fail(item, "'mode: promote' needs a 'command', which it runs again to "
-                        "resume a pruned trial");
+        spec_fail(item,
+                  "'%s' needs a 'command', which it runs again to resume a "
+                  "pruned trial",
+                  key);
     } else if (alike != 1) {
         spec_fail(item, "with 'mode: promote', 'stop' can have only one '%s' pruner",
                   rule->ops->name);
@@ -221,6 +231,7 @@ void spec_print_stop(const struct sweep_spec *spec, struct strbuf *out)
     }
     strbuf_adds(out, "stop: ");
     open_brace(&spec->stop.rules[0], out);
+    spec_print_population(spec, out);
     strbuf_adds(out, ", metric: ");
     spec_print_text(spec->stop_metric, out);
     strbuf_addf(out, ", goal: %s", goal_name(spec->stop_goal));

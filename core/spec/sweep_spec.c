@@ -13,6 +13,7 @@
 #include "core/record.h"
 #include "core/spec/guess.h"
 #include "core/spec/pool_spec.h"
+#include "core/spec/population.h"
 #include "core/spec/results.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_continue.h"
@@ -181,7 +182,8 @@ static void check_bound(struct spec_item root,
     struct spec_item budget = spec_get(root, "budget");
     if (!input->command_optional && spec->budget.trials == 0
         && spec->budget.time_ms == 0 && spec->budget.patience.trials == 0
-        && spec->sampler->count == NULL && spec->continues == NULL) {
+        && spec->sampler->count == NULL && spec->continues == NULL
+        && spec->population == NULL) {
         spec_fail(budget.node != NULL ? budget : root,
                   "the sweep would never finish: add 'budget.trials', 'budget.time', "
                   "'budget.patience' or 'search: {sampler: grid}'");
@@ -267,9 +269,10 @@ static void read_all(struct spec_item root,
         saves_in_project(spec); /* older agents may still run */
     if (spec_map_end(&file)) {
         spec_finish_once(root, spec);
+        spec_check_population(root, spec);
         check_bound(root, input, spec);
     }
-    if (spec->run.parallel_auto && spec->sampler != NULL) {
+    if (spec->run.parallel_auto && spec->sampler != NULL && spec->population == NULL) {
         spec->run.parallel =
             parallel_auto_limit(spec->sampler->learns, spec->budget.trials);
     }
@@ -411,6 +414,7 @@ void sweep_spec_destroy(struct sweep_spec *spec)
     spec_files_fini(spec);
     secrets_free(spec);
     continue_spec_cleanup(&spec->continues);
+    population_destroy(spec->population);
     command_destroy(spec->command);
     config_spec_destroy(spec->config);
     wandb_spec_destroy(spec->wandb);
@@ -502,6 +506,9 @@ bool sweep_spec_stops(const struct sweep_spec *spec)
 
 uint64_t sweep_spec_trials(const struct sweep_spec *spec)
 {
+    if (spec->population != NULL) {
+        return 0; /* failures decide the number of copies */
+    }
     uint64_t offered = spec->continues != NULL        ? spec->enqueued_len
                        : spec->sampler->count != NULL ? trials_counted(spec)
                                                       : 0;

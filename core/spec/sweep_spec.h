@@ -272,6 +272,7 @@ struct input_list {
 };
 
 struct pool_spec;
+struct population;
 struct wandb_spec;
 
 struct sweep_spec {
@@ -295,13 +296,14 @@ struct sweep_spec {
     size_t constraints_len;
     struct space *space;
     const struct sampler_ops *sampler;
-    double *sampler_options; /* one for each of sampler->options, owned */
-    bool avoid_duplicates;   /* no point is tried twice */
-    struct stop_rules stop;  /* early stopping; empty or led by `none`: off */
-    char *stop_metric;       /* what it looks at; the objective's by default */
-    enum goal stop_goal;     /* … and which way is better there */
-    bool stop_advisory;      /* a decision to prune sends no signal */
-    uint64_t seed;           /* drawn from the name's hash when not given */
+    double *sampler_options;       /* one for each of sampler->options, owned */
+    bool avoid_duplicates;         /* no point is tried twice */
+    struct stop_rules stop;        /* early stopping; empty or led by `none`: off */
+    char *stop_metric;             /* what it looks at; the objective's by default */
+    enum goal stop_goal;           /* … and which way is better there */
+    bool stop_advisory;            /* a decision to prune sends no signal */
+    struct population *population; /* NULL unless the pruner is `pbt` */
+    uint64_t seed;                 /* drawn from the name's hash when not given */
     struct budget budget;
     struct fidelity fidelity;
     struct repeat_rules repeats; /* how often each point runs */

@@ -42,6 +42,9 @@ wire_read_log(const Winnow__Log *from, struct msg_log *out, struct err *err)
     X(IF_SET, gap_step)                                                                \
     X(ALWAYS, revision)
 
+#define MEMBER_FIELDS(X)                                                               \
+    X(IF_SET, stop_step) X(IF_SET, origin) X(IF_SET, source) X(IF_SET, source_step)
+
 enum err_code wire_pack_assign(const struct msg_assign *assign,
                                uint8_t **data_out,
                                size_t *len_out,
@@ -61,6 +64,7 @@ enum err_code wire_pack_assign(const struct msg_assign *assign,
     body.has_seed = assign->has_seed;
     body.seed = assign->seed;
     WIRE_WRITE(ASSIGN_FIELDS, &body, assign);
+    WIRE_WRITE(MEMBER_FIELDS, &body, &assign->member);
     return codec_pack(&env, data_out, len_out, err);
 }
 
@@ -72,6 +76,7 @@ wire_read_assign(const Winnow__Assign *from, struct msg_assign *out, struct err 
                                 .has_seed = from->has_seed != 0,
                                 .seed = from->seed };
     WIRE_READ(ASSIGN_FIELDS, out, from);
+    WIRE_READ(MEMBER_FIELDS, &out->member, from);
     enum err_code code = wire_gpus_read(from->gpus, from->n_gpus, &out->gpu_mask, err);
     if (code != ERR_OK) {
         return code;

@@ -204,6 +204,18 @@ print_resumed(const json_t *findings, const json_t *steps, struct strbuf *out)
 }
 
 static void
+print_schedule(const json_t *findings, const json_t *members, struct strbuf *out)
+{
+    strbuf_addf(
+        out,
+        "the best trial, %.0f, has these parameters only from step %.0f; its "
+        "model was trained with a schedule, which begins with trial %.0f",
+        number_at(findings, "trial"),
+        number_at(json_array_get(members, json_array_size(members) - 1), "first_step"),
+        number_at(json_array_get(members, 0), "trial"));
+}
+
+static void
 print_imported(const json_t *findings, const json_t *value, struct strbuf *out)
 {
     strbuf_addf(
@@ -367,6 +379,8 @@ void findings_put_notes(json_t *findings)
     }
     add_note(findings, "resumed", json_object_get(findings, "resumed_at"),
              print_resumed);
+    add_note(findings, "schedule", json_object_get(findings, "schedule"),
+             print_schedule);
     add_note(findings, "guess", json_object_get(findings, "guess"), print_guess);
     add_note(findings, "runs", json_object_get(findings, "runs"), print_runs);
     add_note(findings, "erratic", json_object_get(findings, "erratic"), print_erratic);

@@ -9,6 +9,7 @@
 #include "base/rng.h"
 #include "base/yaml.h"
 #include "core/states.h"
+#include "store/query/population.h"
 
 size_t outcomes_objectives(const struct outcome_source *source)
 {
@@ -213,7 +214,14 @@ bool outcomes_read(const struct outcome_source *source,
     out->trials.values = out->values;
     out->trials.maximize = about.goal == GOAL_MAX;
     read_finals(source, objective, rows, out);
-    add_forecasts(source, objective, objective_reads(&about), rows, out);
+    /* A copy's result is mostly that of its ancestors' parameters. */
+    AUTO_FREE bool *own = mem_alloc_array(columns->rows + 1, sizeof *own);
+    memcpy(own, rows, columns->rows * sizeof *own);
+    clear_copies(subject, columns, own);
+    for (size_t i = 0; i < columns->rows; i++) {
+        out->values[i] = own[i] ? out->values[i] : (double)NAN;
+    }
+    add_forecasts(source, objective, objective_reads(&about), own, out);
     return db_ok(&subject->reader->db);
 }
 

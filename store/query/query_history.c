@@ -60,6 +60,7 @@ static const char *state_set_by(const struct record *record)
     case REC_ARTIFACTS_DROPPED:
     case REC_MODEL:
     case REC_EXCLUDED:
+    case REC_POPULATION:
     case REC_POOL:
     case REC_JOB:
     case REC_POINTS:
@@ -137,6 +138,9 @@ static void put_details(json_t *event, struct stmt *row, const struct record *re
         json_put_bool(event, "by_user", record->as.trial_created.by_user);
         json_put_bool(event, "guess", record->as.trial_created.guess);
         json_put_bool(event, "related", record->as.trial_created.related);
+        if (record->as.trial_created.source > 0) {
+            json_put_i64(event, "source", record->as.trial_created.source - 1);
+        }
     } else if (record->kind == REC_ASSIGNED) {
         put_assigned(event, row, &record->as.assigned);
     } else if (record_amends_start(record)) {

@@ -5,6 +5,7 @@
 #include "core/spec/results.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
+#include "store/query/population.h"
 #include "store/query/results/run_results.h"
 
 #include <math.h>
@@ -337,6 +338,7 @@ json_t *query_best(struct store_reader *reader, struct json_reader *args)
         uint64_t run = subject_trial_key(&subject, (uint64_t)json_int(trial, "number"));
         put_command(reader, trial, run);
         put_resumed_at(&reader->db, trial, run, subject.objective.metric);
+        put_schedule(reader, trial, run);
     }
     return json_incref(list ? best : json_array_get(best, 0));
 }
@@ -466,6 +468,7 @@ json_t *trial_show(struct store_reader *reader, const struct ref *ref)
     put_tags(reader, trial, ref->run);
     put_libraries(&reader->db, trial, ref->parent);
     put_attempts(reader, trial, ref->run);
+    put_schedule(reader, trial, ref->run);
     put_command(reader, trial, ref->run);
     return json_incref(trial);
 }

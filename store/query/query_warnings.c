@@ -9,12 +9,14 @@
 #include "core/gpu_share.h"
 #include "core/logged_param.h"
 #include "core/metric_name.h"
+#include "core/spec/population.h"
 #include "core/spec/project_path.h"
 #include "core/spec/spec_keys.h"
 #include "core/states.h"
 #include "core/work_files.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
+#include "store/query/population.h"
 #include "store/query/query_matrix.h"
 
 /* Trials that are read from each end of the sweep. */
@@ -336,6 +338,8 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, "cut_save", json_str(tags, TAG_SAVES_CUT));
     put_first(warnings, "unused_checkpoint", json_str(tags, TAG_SAVES_UNUSED));
     put_first(warnings, WARNING_OVERRUN, json_str(tags, TAG_SAVES_OVERRUN));
+    put_first(warnings, "population_saves", json_str(tags, TAG_POPULATION_SAVES));
+    put_first(warnings, "population_pace", json_str(tags, TAG_POPULATION_PACE));
     if (internal || metric == NULL || text == NULL) {
         return warnings;
     }
@@ -350,6 +354,8 @@ static json_t *sweep_warnings(struct store_reader *reader, uint64_t sweep)
     put_first(warnings, WARNING_CODE_CHANGE, json_str(versions, "text"));
     AUTO_FREE char *thinned = thinning_warning(&reader->db, sweep);
     put_first(warnings, "thinned", thinned);
+    AUTO_FREE char *restored = restored_param_warning(reader, sweep);
+    put_first(warnings, "restored_param", restored);
     sample.since_ms = program_edit_time(reader, sweep);
     sample.units = json_object();
     AUTO_JSON json_t *trials = read_trials(&sample, false);

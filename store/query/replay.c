@@ -104,6 +104,8 @@ static void track(struct replay *replay, const struct record *record)
             || (ended->state == TRIAL_PRUNED && !ended->standby)) {
             unjoin(replay, record->run_key);
         }
+    } else if (record_replaces_member(record)) {
+        unjoin(replay, record->run_key);
     }
 }
 

@@ -76,7 +76,9 @@ static void for_rule(const char *rule, check_fn check)
 static void for_all(check_fn check)
 {
     for (size_t i = 0; i < pruner_registry_all.len; i++) {
-        if (pruner_registry_all.ops[i]->children_min == 0) {
+        /* `pbt` stops every trial; the simulation checks its rules. */
+        if (pruner_registry_all.ops[i]->children_min == 0
+            && !pruner_registry_all.ops[i]->trains_population) {
             for_rule(pruner_registry_all.ops[i]->name, check);
         }
     }

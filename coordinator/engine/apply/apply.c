@@ -37,6 +37,7 @@
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_notify.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 
 /* ---- trials ---- */
@@ -107,7 +108,9 @@ enum err_code trial_move(struct trial *trial, enum trial_state to, struct err *e
                        trial->number, trial_state_name(trial->state),
                        trial_state_name(to));
     }
-    trial->cut_by_stop = to == TRIAL_CANCELLED && sweep->state == SWEEP_STOPPED;
+    trial->cut_by_stop =
+        to == TRIAL_CANCELLED
+        && (sweep->state == SWEEP_STOPPED || sweep->spec->population != NULL);
     trial->stopped_alone = trial->stopped_alone && to == TRIAL_CANCELLED;
     if (trial->state == TRIAL_QUEUED) {
         past_unlink(trial);
@@ -349,7 +352,8 @@ apply_sweep_state(struct engine *engine, const struct record *record, struct err
     sweep->state = to;
     engine->needs_curves |= sweep->stopping.lacks_curves;
     sweep->end = record->as.sweep_state.end;
-    if (sweep_state_is_final(to) && sweep_promotes(sweep)) {
+    if (sweep_state_is_final(to) && sweep_promotes(sweep)
+        && sweep->spec->population == NULL) {
         sweep_end_standby(sweep);
     }
     sweep->drain = record->as.sweep_state.drain;
@@ -467,6 +471,9 @@ apply_trial_created(struct engine *engine, const struct record *record, struct e
     }
     queue_add_new(trial);
     trial_count(trial, 1);
+    if (created->source > 0) {
+        return apply_copy(trial, created->source - 1, err);
+    }
     if (!created->enqueued) {
         sweep->cursor = created->cursor;
         trial->cursor = created->cursor;
@@ -597,6 +604,8 @@ apply_kind(struct engine *engine, const struct record *record, struct err *err)
         return apply_trial_state(engine, record, err);
     case REC_EXCLUDED:
         return apply_excluded(engine, record, err);
+    case REC_POPULATION:
+        return apply_population(engine, record, err);
     case REC_AGENT_STATE:
         return apply_agent_state(engine, record, err);
     case REC_POOL:
@@ -687,6 +696,7 @@ static void trial_destroy(struct trial *trial)
     attempt_free(trial->live);
     vec_fini(&trial->failed_on);
     mem_free(trial->more);
+    mem_free(trial->member);
     joined_destroy(trial->joined);
     taken_destroy(trial->taken);
     trial_drop_curve(trial);

@@ -11,6 +11,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
 #include "core/continuation.h"
@@ -144,6 +145,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     attempt->follows_failure = attempt->agent->is_failing;
     attempt->node_ends = attempt->agent->node->ends; /* in case it never starts */
     attempt->stop_rung = -1;
+    attempt->pause_step = population_rung(trial->sweep);
     attempt->since = engine->now;
     attempt->told_clock_ms = trial->sweep->told_clock_ms;
     size_t more = results_len(trial->sweep->gathers->spec) - 1;
@@ -243,12 +245,14 @@ static void apply_started(struct attempt *attempt, const struct rec_started *sta
         attempt->is_first_with_files = joined->holder == NULL;
         joined->has_saved &= !attempt->fresh;
         joined->holder = attempt->agent;
+        joined->from_scratch &= attempt->trial->member == NULL; /* it began at a rung */
         joined->is_in_home = attempt->trial->sweep->saves_in_home = started->is_in_home;
     }
     if (has_directory && started->resumed) {
         apply_continuation(attempt, CONTINUATION_JOINED);
     } else if (joined != NULL && joined->parts.len > 1 && !joined->from_scratch
-               && follows_steps(attempt->trial->sweep)) {
+               && follows_steps(attempt->trial->sweep)
+               && attempt->trial->member == NULL) { /* it may have its source's files */
         attempt->may_continue = true;
         attempt->discards_resume = has_directory && !attempt->fresh
                                    && attempt->trial->last_end == END_CANCELLED
@@ -520,6 +524,7 @@ apply_to_live(struct engine *engine, const struct record *record, struct err *er
     case REC_ARTIFACTS_DROPPED:
     case REC_MODEL:
     case REC_EXCLUDED:
+    case REC_POPULATION:
     case REC_POOL:
     case REC_JOB:
     case RECORD_KIND_NR:

@@ -127,6 +127,9 @@ static void revision_set_program(const struct sweep *sweep, struct revision *nex
 
 bool spec_same_rules(const struct sweep_spec *a, const struct sweep_spec *b)
 {
+    if (a->population != NULL && b->population != NULL) {
+        return true; /* its members keep waiting */
+    }
     AUTO_STRBUF struct strbuf text_a = STRBUF_INIT(YAML_BYTES_MAX);
     AUTO_STRBUF struct strbuf text_b = STRBUF_INIT(YAML_BYTES_MAX);
     spec_print_stop(a, &text_a);

@@ -19,6 +19,13 @@ void attempt_see(struct attempt *attempt, size_t i, int64_t step, double value)
     reducer_add(i == 0 ? &attempt->seen : &attempt->more[i - 1], step, value);
 }
 
+static void attempt_date_report(struct attempt *attempt, int64_t time_ms)
+{
+    attempt->first_report_ms =
+        attempt->seen.len == 0 ? time_ms : attempt->first_report_ms;
+    attempt->last_report_ms = time_ms;
+}
+
 bool attempt_told(const struct attempt *attempt,
                   size_t i,
                   double *value_out,
@@ -67,6 +74,9 @@ static void result_add(struct trial *trial,
                                           .step = points->step[i],
                                           .value = points->value[i] };
             if (points->name[i] == n && attempt != NULL) {
+                if (i_result == 0) {
+                    attempt_date_report(attempt, points->time_ms[i]);
+                }
                 attempt_see(attempt, i_result, point.step, point.value);
             }
             if (points->name[i] == n && trial->joined != NULL) {

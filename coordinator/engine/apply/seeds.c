@@ -5,11 +5,13 @@
 #include <math.h>
 
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/trials/population.h"
 #include "core/spec/spec_seeds.h"
 
 uint32_t
 seed_in_file(const struct trial *run, const struct sweep_spec *spec, uint32_t position)
 {
+    run = trial_origin(run); /* a copy's data splits must match its model */
     uint32_t trial = run_of_number(run->number).trial;
     uint32_t number = run_number(trial, trial < RUNS_TRIALS_MAX ? position : 1);
     /* An edit of `search.seed` must not remove runs. */

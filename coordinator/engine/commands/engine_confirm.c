@@ -43,6 +43,13 @@ static enum err_code check(const struct engine *engine,
         return err_set(err, ERR_STATE,
                        "the stored events of sweep '%s' are inconsistent", name);
     }
+    if (sweep->spec->population != NULL) {
+        return err_set(err, ERR_STATE,
+                       "the trials of '%s' cannot be repeated alone, because their "
+                       "parameters changed during training; winnow reproduce %s/best "
+                       "follows that schedule",
+                       name, name);
+    }
     if ((sweep->state == SWEEP_STOPPED || sweep->state == SWEEP_FAILED)
         && !sweep->spec->of_optuna && has_search_left(engine, sweep)) {
         return err_set(

@@ -188,6 +188,9 @@ static enum err_code check_changes(const struct edit *edit, struct err *err)
     if (edit->change.kind == CHANGE_FIXED) {
         return refuse_key(edit->change.key, edit->change.reason, err);
     }
+    if ((edit->was->population == NULL) != (edit->spec->population == NULL)) {
+        return refuse_key("stop.pruner", "only 'pbt' has a population", err);
+    }
     enum err_code code = check_data(edit, err);
     code = code == ERR_OK ? check_objectives(edit, err) : code;
     code = code == ERR_OK ? sweep_check_seeds(edit->sweep, edit->spec, err) : code;
@@ -400,16 +403,19 @@ static void requeue_cancelled(struct engine *engine,
                               struct effects *effects)
 {
     bool has_sources = sweep->spec->continues != NULL;
+    bool has_members = sweep->spec->population != NULL;
     for (size_t i = 0;
          i < sweep->trials.len
-         && (has_sources ? sweep_budget_left(sweep) : sweep_wants(engine, sweep)) > 0;
+         && (has_members
+             || (has_sources ? sweep_budget_left(sweep) : sweep_wants(engine, sweep))
+                    > 0);
          i++) {
         const struct trial *trial = sweep->trials.ptr[i];
         bool continues = trial->cut_by_stop && trial->of == NULL
                          && (trial_has_checkpoint(trial) || sweep->matrix != NULL);
         if (trial->state == TRIAL_CANCELLED && trial->outside == 0 && !trial->replaced
             && !trial->stopped_alone
-            && (enumerates(sweep->spec) || has_sources || continues)) {
+            && (enumerates(sweep->spec) || has_sources || has_members || continues)) {
             engine_queue_again(engine, trial, REQUEUE_AUTOMATIC, cause, effects);
         }
     }

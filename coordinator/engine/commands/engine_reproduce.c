@@ -7,6 +7,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/population.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
 #include "core/suggest/suggest.h"
@@ -37,7 +38,8 @@ static enum err_code print_trial(const struct trial *trial,
                                  struct err *err)
 {
     if (!file->spec->space->open) {
-        sweep_spec_print_point(trial->revision->spec->space, trial->x, point);
+        const struct trial *origin = trial_origin(trial);
+        sweep_spec_print_point(origin->revision->spec->space, origin->x, point);
         *text_out = mem_strdup(file->text);
         return ERR_OK;
     }
@@ -76,14 +78,22 @@ void engine_on_reproduce(struct engine *engine,
     AUTO_FREE char *original = NULL;
     enum err_code code = print_trial(trial, file, &original, &point, &err);
     AUTO_FREE char *seed =
-        run_seed_has_moved(trial, file) ? mem_printf("%u", trial->seed) : NULL;
+        run_seed_has_moved(trial, file) || trial_source_of(trial) != NULL
+            ? mem_printf("%u", trial->seed)
+            : NULL;
+    AUTO_STRBUF struct strbuf schedule = STRBUF_INIT(YAML_BYTES_MAX);
+    member_print_schedule(trial, &schedule);
     struct spec_reproduce again = { .text = original,
                                     .seed = seed,
                                     .newest = sweep->spec,
                                     .name = sweep->spec->name,
                                     .number = trial->number,
                                     .run_id = run.hex,
-                                    .point = strbuf_cstr(&point) };
+                                    .point = strbuf_cstr(&point),
+                                    .schedule = file->spec->population != NULL
+                                                    ? strbuf_cstr(&schedule)
+                                                    : NULL,
+                                    .origin = trial_origin(trial)->number };
     if (code == ERR_OK) {
         code = spec_reproduce_text(&again, &text, &err);
     }

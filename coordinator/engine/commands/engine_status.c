@@ -113,6 +113,9 @@ bool engine_stand_alone(struct engine *engine,
             && sweep_promotes(sweep))) {
         return false;
     }
+    if (sweep->spec->population != NULL) {
+        return false; /* its trials depend on each other */
+    }
     if (len == 0 && sweep->revisions.len > 1 && sweep->spec->sampler->count != NULL) {
         return false; /* an edited grid's total has the trials of removed values */
     }

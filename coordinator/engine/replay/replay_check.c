@@ -21,6 +21,7 @@
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/engine.h"
+#include "coordinator/engine/replay/replay_population.h"
 #include "coordinator/engine/replay/replay_stop.h"
 #include "core/spec/sweep_spec.h"
 
@@ -38,6 +39,7 @@ struct replay_check {
     uint64_t cursor;               /* stored with the trial before */
     size_t enqueued_used;          /* points of the file's list that were created */
     struct replay_stop stop;
+    struct replay_population population;
     struct replay_summary summary;
 };
 
@@ -73,6 +75,7 @@ void replay_check_destroy(struct replay_check *check)
     }
     engine_destroy(check->engine);
     replay_stop_fini(&check->stop);
+    member_ranking_fini(&check->population.ranking);
     mem_free(check);
 }
 
@@ -190,6 +193,31 @@ static void check_enqueued(struct replay_check *check, const struct record *reco
     check->enqueued_used++;
 }
 
+static void check_copy(struct replay_check *check, const struct record *record)
+{
+    const struct trial *copy =
+        check->misfit ? NULL : engine_trial(check->engine, record->key);
+    AUTO_FREE double *x = mem_alloc_array(check->spec->space->len, sizeof *x);
+    if (copy != NULL) {
+        population_copy_point(trial_source_of(copy), copy->number, x);
+        compare_point(check, record, x);
+    }
+}
+
+static void check_population(struct replay_check *check, const struct record *record)
+{
+    const struct sweep *sweep = engine_sweep(check->engine, check->sweep);
+    AUTO_FREE char *derived =
+        sweep != NULL ? replay_population_record(&check->population, sweep, record)
+                      : NULL;
+    if (derived != NULL) {
+        tell(check, record,
+             (struct replay_difference){ .subject = REPLAY_RUNG,
+                                         .stored = text_or(record->cause, ""),
+                                         .derived = derived });
+    }
+}
+
 static void check_suggested(struct replay_check *check, const struct record *record)
 {
     const struct sweep_spec *spec = check->spec;
@@ -231,7 +259,7 @@ static void pass_trial(struct replay_check *check,
 {
     if (!passed->enqueued) {
         check->cursor = passed->cursor;
-    } else if (!passed->by_user) {
+    } else if (!passed->by_user && passed->source == 0) {
         check->enqueued_used++;
     }
 }
@@ -243,7 +271,9 @@ static void check_trial(struct replay_check *check, const struct record *record)
         return; /* the engine has refused this record or the sweep's */
     }
     check->summary.derived++;
-    if (created->enqueued) {
+    if (created->source > 0) {
+        check_copy(check, record);
+    } else if (created->enqueued) {
         check_enqueued(check, record);
     } else {
         check_suggested(check, record);
@@ -315,6 +345,7 @@ void replay_check_record(struct replay_check *check, const struct record *record
     check->summary.records += own;
     if (own && !check->misfit) {
         replay_stop_record(&check->stop, check->engine, record);
+        check_population(check, record);
     }
     bool fits = apply(check, record);
     if (first && fits && !check->misfit) {

@@ -444,7 +444,7 @@ static void check_pruned(const struct replay_stop *stop,
     const struct rec_ended *ended = &record->as.ended;
     bool program = ended->max_rss_bytes != 0;
     bool has_reason = attempt->stop == STOP_PRUNED || attempt->advice.given
-                      || cause_is(record->cause, CAUSE_SELF_PRUNED);
+                      || ended->standby || cause_is(record->cause, CAUSE_SELF_PRUNED);
     if (ended->state == TRIAL_PRUNED && !has_reason && program
         && stop->stop_missed != record->key.trial + 1) {
         tell(stop, &missing, NOTHING, "a stop, because the trial was pruned");
@@ -495,6 +495,8 @@ void replay_stop_record(struct replay_stop *stop,
     } else if (is_withdrawal(record)) {
         feed(stop, trial, record);
         check_withdrawal(stop, trial, record);
+    } else if (record->kind == REC_POPULATION) {
+        feed(stop, trial, record);
     } else if (record->kind == REC_ENDED) {
         feed(stop, trial, record);
         check_pruned(stop, live, record);

@@ -10,6 +10,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/trials.h"
 #include "coordinator/pool/pool.h"
 #include "core/spec/pool_spec.h"
 
@@ -45,7 +46,8 @@ static uint64_t waiting_trials(const struct engine *engine, const struct sweep *
     uint64_t untried = wants > 0 ? untried_points(sweep) : 0;
     wants = wants < untried ? wants : untried;
     uint64_t queued = sweep->only_requested ? sweep->retried_queued : sweep->queue.len;
-    uint64_t waiting = queued + sweep_awaiting(sweep, GPU_WHOLE)
+    uint64_t promoted = sweep_goes_on(sweep) ? sweep_promotions(sweep)->now.len : 0;
+    uint64_t waiting = queued + promoted + sweep_awaiting(sweep, GPU_WHOLE)
                        + (sweep_only_node(engine, sweep) != NULL ? 1 : 0);
     waiting = wants > UINT32_MAX ? UINT32_MAX : waiting + wants;
     uint64_t left = sweep_slots_left(engine, sweep);

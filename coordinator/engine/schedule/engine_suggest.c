@@ -19,8 +19,10 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/forecast_row.h"
+#include "core/seed_tags.h"
 #include "core/spec/command.h"
 #include "core/spec/space_map.h"
 #include "core/spec/spec_config.h"
@@ -435,17 +437,31 @@ static void tag_source(struct engine *engine,
                        struct effects *effects)
 {
     const struct trial_source *source = spec_source(sweep->spec, created->key.trial);
-    if (source != NULL) {
-        const struct rec_note tags[] = {
-            { NOTE_TAG, TAG_SOURCE, .value = source->name },
-            { NOTE_TAG, TAG_SOURCE_RUN, .value = source->run }
-        };
-        struct record record = { .kind = REC_NOTES,
-                                 .key = created->key,
-                                 .run_key = created->run_key,
-                                 .as.notes = { tags, ARRAY_LEN(tags) } };
-        engine_emit(engine, effects, &record);
+    const struct trial *member = trial_source_of(engine_trial(engine, created->key));
+    if (source == NULL && member == NULL) {
+        return;
     }
+    const struct run_id run =
+        run_id_of_trial(&sweep->run_id, member != NULL ? member->number : 0);
+    AUTO_FREE char *name = member != NULL
+                               ? mem_printf("%s/%u", sweep->spec->name, member->number)
+                               : mem_strdup(source->name);
+    AUTO_FREE char *step =
+        member != NULL ? mem_printf("%lld", (long long)member->member->last.step)
+                       : NULL;
+    AUTO_FREE char *seed = member != NULL ? mem_printf("%u", member->seed) : NULL;
+    const struct rec_note tags[] = {
+        { NOTE_TAG, TAG_SOURCE, .value = name },
+        { NOTE_TAG, TAG_SOURCE_RUN, .value = member != NULL ? run.hex : source->run },
+        { NOTE_TAG, TAG_SOURCE_STEP, .value = step }, /* these two only for a copy */
+        { NOTE_TAG, TAG_SEED, .value = seed },
+    };
+    struct record record = { .kind = REC_NOTES,
+                             .key = created->key,
+                             .run_key = created->run_key,
+                             .as.notes = { tags,
+                                           member != NULL ? ARRAY_LEN(tags) : 2 } };
+    engine_emit(engine, effects, &record);
 }
 
 void engine_create_trial(struct engine *engine,
@@ -473,6 +489,8 @@ void engine_create_trial(struct engine *engine,
                               .by_user = made.by_user,
                               .guess = made.guess,
                               .related = made.related,
+                              .source =
+                                  made.source != NULL ? made.source->number + 1 : 0,
                               .run_id = run_id_of_trial(&sweep->run_id, number),
                               .params = params },
     };

@@ -28,6 +28,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/spec/guess.h"
 
@@ -50,7 +51,12 @@ uint32_t sweep_enqueued_left(const struct sweep *sweep)
 
 uint64_t sweep_budget_left(const struct sweep *sweep)
 {
-    uint64_t budget = sweep->spec->budget.trials;
+    const struct population *population = sweep->spec->population;
+    if (population != NULL && sweep->stopping.first_copy > 0) {
+        return 0; /* only copies follow its first members */
+    }
+    uint64_t budget =
+        population != NULL ? population->size : sweep->spec->budget.trials;
     if (budget == 0) {
         return UINT64_MAX;
     }
@@ -192,7 +198,9 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects)
                        .prefetch = attempt->prefetch,
                        .fresh = fresh,
                        .may_download = trial_may_download(trial),
-                       .has_seed = run_seed_has_moved(trial, revision),
+                       .has_seed = run_seed_has_moved(trial, revision)
+                                   || trial_source_of(trial) != NULL,
+                       .member = member_start_of(attempt),
                        .seed = trial->seed,
                        .gap_step = continuation_gap_step(trial),
                        .revision = revision->number }
@@ -247,7 +255,7 @@ static void assign(struct engine *engine,
         promotion = trial_promotion(trial, &why);
     }
     fresh = fresh || (trial->joined != NULL && trial->joined->from_scratch);
-    if (fresh && !trial_may_download(trial)) {
+    if (fresh && !trial_may_download(trial) && trial->member == NULL) {
         strbuf_addf(&why, "%s%s", why.len > 0 ? "; " : "", trial_fresh_cause(trial));
     }
     outdated_check(engine, agent, trial, &why, effects);

@@ -107,9 +107,10 @@ struct new_trial {
     uint64_t history; /* history rows that the sampler saw */
     struct budget_progress progress;
     bool enqueued;
-    bool by_user;        /* enqueued by a command, not by the file */
-    bool guess, related; /* as in struct rec_trial_created */
-    const char *cause;   /* for the record; may be NULL */
+    bool by_user;               /* enqueued by a command, not by the file */
+    bool guess, related;        /* as in struct rec_trial_created */
+    const char *cause;          /* for the record; may be NULL */
+    const struct trial *source; /* the member of a population that it copies, or NULL */
     /* The trial of which this is repeat number `run`; NULL for a new trial. */
     const struct trial *again;
     uint32_t run;

@@ -22,6 +22,7 @@
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/population.h"
 
 /* ---- who stands by; for apply.c ---- */
 
@@ -43,6 +44,9 @@ bool attempt_may_return(const struct attempt *attempt)
     const struct trial *trial = attempt->trial;
     const struct sweep *sweep = trial->sweep;
     const struct stop_rule *rule = promoting_rule(&sweep->spec->stop);
+    if (sweep->spec->population != NULL) {
+        return attempt->stop_rung >= 0; /* also after the sweep was stopped */
+    }
     if (attempt->stop_rung < 0 || rule == NULL || !trial_has_checkpoint(trial)
         || sweep_state_is_final(sweep->state)) {
         return false;
@@ -64,17 +68,20 @@ void trial_leave_files(struct trial *trial)
     }
 }
 
+void trial_end_standby(struct trial *trial)
+{
+    standby_set(&trial->sweep->stopping.standby, trial->number, -1);
+    trial_leave_files(trial);
+    trial_drop_curve(trial);
+    joined_destroy(mem_take(&trial->joined));
+}
+
 void sweep_end_standby(struct sweep *sweep)
 {
     struct standby *standby = &sweep->stopping.standby;
     for (uint32_t i = 0; i < standby->rungs.len && standby->len > 0; i++) {
-        struct trial *trial = sweep->trials.ptr[i];
         if (standby_rung(standby, i) >= 0) {
-            standby_set(standby, i, -1);
-            trial_leave_files(trial);
-            trial_drop_curve(trial);
-            joined_destroy(trial->joined);
-            trial->joined = NULL;
+            trial_end_standby(sweep->trials.ptr[i]);
         }
     }
     for (size_t i = 0; i < sweep->trials.len;
@@ -99,6 +106,13 @@ static uint64_t most_at_rungs(const struct sweep *sweep)
     return budget > 0 ? budget + beside : 0;
 }
 
+bool trial_fits_sweep(const struct trial *trial)
+{
+    return trial->attempts < ATTEMPTS_MAX
+           && same_needs(&trial->revision->runs_as->spec->run.resources,
+                         &trial->sweep->spec->run.resources);
+}
+
 /* Where more is done and runs than the budget has, because it was lowered or because
  * the user asked for trials again, nothing is begun any more. */
 static bool may_go_on(const struct sweep *sweep, const struct trial *trial)
@@ -107,9 +121,7 @@ static bool may_go_on(const struct sweep *sweep, const struct trial *trial)
         sweep_spent(sweep, &sweep->spec->budget) + sweep->counts[TRIAL_RUNNING];
     uint32_t budget = sweep->spec->budget.trials;
     return (budget == 0 || begun <= budget) && trial->outside == 0
-           && trial->attempts < ATTEMPTS_MAX
-           && same_needs(&trial->revision->runs_as->spec->run.resources,
-                         &sweep->spec->run.resources);
+           && trial_fits_sweep(trial);
 }
 
 static void
@@ -145,6 +157,11 @@ const struct promotions *sweep_promotions(const struct sweep *sweep)
     if (!cache->old) {
         return found;
     }
+    cache->old = false;
+    if (sweep->spec->population != NULL) {
+        population_promotions(sweep, found);
+        return found;
+    }
     struct prune_view view = sweep_view(sweep);
     view.rule = promoting_rule(&sweep->spec->stop);
     promotions_find(&view, &sweep->stopping.standby, most_at_rungs(sweep), found);
@@ -153,7 +170,6 @@ const struct promotions *sweep_promotions(const struct sweep *sweep)
         promotions_find_all(&view, &sweep->stopping.standby, found);
         keep_eligible(sweep, found, 1);
     }
-    cache->old = false;
     return found;
 }
 
@@ -256,13 +272,19 @@ void standby_print(const struct trial *trial, struct strbuf *out)
 {
     const struct sweep *sweep = trial->sweep;
     int32_t rung = standby_rung(&sweep->stopping.standby, trial->number);
-    struct prune_pass pass = pass_at(sweep, rung);
     char least[NUM_TEXT_SIZE];
     if (sweep_goes_on(sweep) && trial_is_promotable(trial)) {
         strbuf_adds(out, "it resumes from its checkpoint as soon as a slot is free: ");
         IGNORE_ERR(trial_promotion(trial, out).rule == NULL, "the words are wanted");
         return;
     }
+    if (sweep->spec->population != NULL) {
+        strbuf_addf(out,
+                    "it waits at step %lld for the other members of the population",
+                    (long long)trial->member->last.step);
+        return;
+    }
+    struct prune_pass pass = pass_at(sweep, rung);
     strbuf_addf(out,
                 "it resumes from its checkpoint if it becomes one of the best at rung "
                 "%d: currently %u of %u qualify",
@@ -286,7 +308,11 @@ struct rec_verdict trial_promotion(const struct trial *trial, struct strbuf *why
     ASSERT(i < found->now.len);
     view.rule = promoting_rule(&sweep->spec->stop);
     struct rec_verdict reason = promotion_reason(&view, &found->now.ptr[i]);
-    promotion_print(&found->now.ptr[i], &reason, sweep->spec->stop_metric, why);
+    if (sweep->spec->population != NULL) {
+        strbuf_addf(why, "pbt: continues after step %lld", (long long)reason.step);
+    } else {
+        promotion_print(&found->now.ptr[i], &reason, sweep->spec->stop_metric, why);
+    }
     return reason;
 }
 

@@ -20,6 +20,7 @@
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/population.h"
 #include "core/spec/fidelity.h"
 
 /* ---- what rules look at ---- */
@@ -291,6 +292,7 @@ static struct prune_view view_of(const struct trial *trial)
 {
     struct prune_view view = sweep_view(trial->sweep);
     view.trial = trial->number;
+    view.pause_step = trial->live != NULL ? trial->live->pause_step : 0;
     return view;
 }
 
@@ -424,7 +426,8 @@ size_t trial_limits(const struct trial *trial,
                     struct limit *out,
                     size_t max)
 {
-    if (!has_curve(trial) || results_len(trial->sweep->spec) > 1) {
+    const struct sweep_spec *spec = trial->sweep->spec;
+    if (!has_curve(trial) || (results_len(spec) > 1 && spec->population == NULL)) {
         return 0; /* whom the others spare, an agent cannot tell */
     }
     int64_t step = 0;

@@ -22,6 +22,7 @@
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/overrun.h"
+#include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/whole_job.h"
 #include "core/cause.h"
 #include "core/tracking/endpoint.h"
@@ -89,9 +90,10 @@ static void keep_started(struct engine *engine,
     struct record record = record_for(trial, report->key, REC_STARTED);
     record.seq = seq;
     record.as.started = report->started;
-    record.cause = trial->live->fresh && !report->started.resumed
-                       ? trial_fresh_cause(trial)
-                       : NULL;
+    record.cause =
+        trial->live->fresh && !report->started.resumed && trial->member == NULL
+            ? trial_fresh_cause(trial)
+            : NULL;
     engine_emit(engine, effects, &record);
     if (trial->attempts > 1 && !report->started.resumed) {
         kept_files_drop_saves(engine, trial, effects);
@@ -504,6 +506,7 @@ static void end_attempt(struct engine *engine,
     continuation_see_end(engine, attempt, &ended, effects);
     engine_learn_space(engine, attempt, &ended, &why, effects);
     judge_gap(attempt, &ended, &why, &gap);
+    population_see_end(engine, attempt, &ended, effects);
     overrun_see_end(engine, attempt, &ended, &gap, effects);
     judge_whole_job(engine, attempt, &ended, &why);
     double value = 0;

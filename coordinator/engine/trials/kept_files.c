@@ -8,18 +8,20 @@
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/trials/overrun.h"
+#include "coordinator/engine/trials/population.h"
 #include "core/spec/spec_config.h"
 #include "core/work_files.h"
 
 bool keeps_work_files(const struct revision *revision)
 {
-    return revision->spec->keep_files.best > 0
+    return (revision->spec->keep_files.best > 0 || revision->spec->population != NULL)
            && project_copies(&revision->spec->project, revision->project != NULL);
 }
 
 bool keeps_checkpoints(const struct sweep_spec *spec)
 {
-    return spec->keep_files.bytes > 0 && !spec->run.keeps_checkpoint_dir
+    return (spec->keep_files.bytes > 0 || spec->population != NULL)
+           && !spec->run.keeps_checkpoint_dir
            && (spec->run.checkpoint != CHECKPOINT_NONE
                || spec_uses(spec, PLACEHOLDER_CHECKPOINT_DIR));
 }
@@ -41,7 +43,8 @@ bool attempt_discards_files(const struct attempt *attempt)
     const struct sweep *sweep = attempt->trial->sweep;
     const struct sweep_spec *spec = sweep->spec;
     if (attempt->stop != STOP_PRUNED || attempt_may_return(attempt)
-        || sweep->best == NULL || attempt_overruns(attempt)) {
+        || sweep->best == NULL || spec->population != NULL
+        || attempt_overruns(attempt)) {
         return false;
     }
     uint32_t kept = trials_kept(sweep);
@@ -90,7 +93,8 @@ static void add_trial(struct ranking_draft *ranking,
         .run = trial->run_key,
         .sweep = trial->sweep->key,
         .rank = (uint32_t)(ranking->trials.len - ranking->first),
-        .standing = has_open_repeats(trial) ? STANDING_BEST : standing
+        .standing = has_open_repeats(trial) || member_needs_files(trial) ? STANDING_BEST
+                                                                         : standing
     };
     vec_push(&ranking->trials, ranked);
 }
@@ -257,13 +261,15 @@ drop_repeat(struct engine *engine, const struct trial *repeat, struct effects *e
 }
 
 /* The last attempt has stored all files that followed the trial, so the others were
- * removed by the program or half written. Only `auto` rules out older agents, on which
- * files do not follow. */
+ * removed by the program or half written. Only `auto` and `pbt` rule out older agents,
+ * on which files do not follow. */
 static void drop_earlier_attempts(struct engine *engine,
                                   const struct trial *trial,
                                   struct effects *effects)
 {
-    if (trial->attempts > 1 && trial->sweep->spec->run.checkpoint == CHECKPOINT_AUTO
+    const struct sweep_spec *spec = trial->sweep->spec;
+    if (trial->attempts > 1
+        && (spec->run.checkpoint == CHECKPOINT_AUTO || spec->population != NULL)
         && (trial->state == TRIAL_FINISHED || trial->state == TRIAL_PRUNED)) {
         drop_files(engine, trial, WORK_FILES_PATTERN, trial->attempts, effects);
         drop_files(engine, trial, CHECKPOINT_FILES_PATTERN, trial->attempts, effects);
@@ -302,7 +308,7 @@ void kept_files_trial_ended(struct engine *engine,
     if (trial->state == TRIAL_FINISHED || trial->state == TRIAL_PRUNED) {
         kept_files_drop_saves(engine, trial, effects);
     }
-    if (trials_kept(sweep) == 0) {
+    if (trials_kept(sweep) == 0 || member_needs_files(trial)) {
         return;
     }
     if (trial->of != NULL) {
@@ -334,7 +340,8 @@ void keep_forward_warnings(struct engine *engine,
                                          TAG_FILES_REPLACED,  TAG_FILES_LINKED,
                                          TAG_FILES_CHANGED,   TAG_SAVES_UNPROTECTED,
                                          TAG_SAVES_CUT,       TAG_SAVES_UNUSED,
-                                         TAG_SAVES_OVERRUN };
+                                         TAG_SAVES_OVERRUN,   TAG_POPULATION_SAVES,
+                                         TAG_POPULATION_PACE };
     struct sweep *sweep = trial->sweep;
     for (size_t i = 0; i < notes->len; i++) {
         const struct rec_note *note = &notes->notes[i];

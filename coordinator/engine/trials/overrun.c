@@ -26,9 +26,10 @@ static struct rec_steps steps_of(const struct attempt *attempt)
     const struct trial *trial = attempt->trial;
     const struct joined *joined = trial->joined;
     struct rec_steps steps = { .first = INT64_MAX };
-    /* Continued trials begin at the different steps of their sources. */
+    /* Continued trials and copies begin at the different steps of their sources. */
     if (trial->sweep->rules < OVERRUN_RULES || trial->sweep->spec->continues != NULL
-        || joined == NULL || joined->steps_counted || attempt->steps_counted) {
+        || trial->sweep->spec->population != NULL || joined == NULL
+        || joined->steps_counted || attempt->steps_counted) {
         return (struct rec_steps){ 0 };
     }
     for (size_t i = trial->resumed ? 0 : joined->parts.len - 1; i < joined->parts.len;

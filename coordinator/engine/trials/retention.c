@@ -14,6 +14,7 @@
 #include "base/base.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/apply/seeds.h"
+#include "coordinator/engine/trials/population.h"
 #include "core/output_names.h"
 
 /* ---- of one objective ---- */
@@ -178,6 +179,9 @@ static void drop(const struct keeping *keeping, const struct trial *trial)
 {
     const struct artifact_rule *rule = keeping->rule;
     bool best = rule->keep == KEEP_BEST;
+    if (best && member_needs_files(trial)) {
+        return;
+    }
     AUTO_FREE char *cause =
         mem_printf(best ? "%s: only the best %" PRIu32 " trials keep it"
                         : "%s: only the last %" PRIu32 " are kept",

@@ -91,6 +91,10 @@ bool sweep_promotes(const struct sweep *sweep);
 int32_t stopped_at_rung(const struct sweep *sweep, const struct rec_verdict *verdict);
 /* It was stopped at a rung from which its trial may be promoted. */
 bool attempt_may_return(const struct attempt *attempt);
+/* It has attempts left, and needs the same resources as the sweep's other trials. */
+bool trial_fits_sweep(const struct trial *trial);
+/* For apply.c: a trial on standby will not be promoted. */
+void trial_end_standby(struct trial *trial);
 /* For apply.c: no trial will be promoted any more. */
 void sweep_end_standby(struct sweep *sweep);
 /* For apply.c: call after applying a record of the sweep. */

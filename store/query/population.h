@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* population.h – the copies in a population (core/spec/population.h). */
+#ifndef STORE_QUERY_POPULATION_H
+#define STORE_QUERY_POPULATION_H
+
+#include "store/query/internal.h"
+
+/* For a copy, adds `schedule`: its ancestors and itself, in the order of training. */
+void put_schedule(struct store_reader *reader, json_t *object, uint64_t run);
+/* Clears the entries of `rows` that are copies. */
+void clear_copies(const struct subject *subject,
+                  const struct columns *columns,
+                  bool *rows);
+/* Owned; NULL unless a copy trains with its source's value of a parameter. */
+char *restored_param_warning(struct store_reader *reader, uint64_t sweep);
+
+#endif
