@@ -19,6 +19,7 @@
 #include "cli/io/output.h"
 #include "cli/io/pages.h"
 #include "cli/tables/matrix_report.h"
+#include "cli/tables/schedule.h"
 #include "client/connection/sweep_list.h"
 #include "client/launch/launch.h"
 #include "client/reports/levels.h"
@@ -642,6 +643,9 @@ static int best_found(const struct opts *opts, const json_t *args)
         return status;
     }
     output_object(best, format, &out);
+    if (format == OUTPUT_TABLE) {
+        schedule_print(best, &out);
+    }
     int status = output_flush_as(&out, format);
     if (format == OUTPUT_TABLE) {
         say_files(opts, look, best);
@@ -649,7 +653,7 @@ static int best_found(const struct opts *opts, const json_t *args)
     say_findings(look, opts, format);
     /* `confirm` can only repeat a sweep's trials, for its own objective. */
     if (format == OUTPUT_TABLE && !opt_given(opts, OPT_EXPECTED) && subject == NULL
-        && !opt_given(opts, OPT_READ)) {
+        && !opt_given(opts, OPT_READ) && json_object_get(best, "schedule") == NULL) {
         say_luck(look, arg_or_last(opts), best);
     }
     return status;

@@ -23,6 +23,7 @@
 #include "client/start/decide.h"
 #include "client/start/matrix_start.h"
 #include "core/spec/input_spec.h"
+#include "core/spec/population.h"
 #include "core/suggest/suggest.h"
 #include "samplers/fresh.h"
 #include "workflow/workflow.h"
@@ -151,8 +152,14 @@ static void add_budget_lines(const struct sweep_spec *spec,
                              struct strbuf *out)
 {
     uint64_t trials = preview_count_trials(spec, points);
+    const struct population *population = spec->population;
     strbuf_adds(out, "# trials: ");
-    if (trials != 0) {
+    if (population != NULL) {
+        strbuf_addf(out,
+                    "%u of %lld steps, of which copies replace %u every %lld steps",
+                    population->size, (long long)population->max,
+                    population_quarter(population->size), (long long)population->every);
+    } else if (trials != 0) {
         strbuf_addf(out, "%llu", (unsigned long long)trials);
     } else {
         strbuf_adds(out, spec->budget.time_ms > 0

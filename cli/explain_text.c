@@ -206,6 +206,8 @@ static void add_created(const json_t *event, const json_t *now, struct strbuf *o
     if (json_flag(event, "guess")) {
         strbuf_adds(out, "created as the guess of the sweep file");
         add_cause(event, out);
+    } else if (json_object_get(event, "source") != NULL) {
+        strbuf_addf(out, "created as %s", json_text(event, "cause"));
     } else if (json_flag(event, "related")) {
         strbuf_adds(out, "created from the best points of a related task");
         add_cause(event, out);
@@ -283,7 +285,8 @@ static void add_event(const json_t *event, const json_t *now, struct strbuf *out
         strbuf_adds(out, "submitted");
     } else if (text_is(event, "kind", "PRIOR")) {
         strbuf_addf(out, "%lld results imported", json_int(event, "count"));
-    } else if (text_is(event, "kind", "MODEL") || text_is(event, "kind", "STEPS")) {
+    } else if (text_is(event, "kind", "MODEL") || text_is(event, "kind", "STEPS")
+               || text_is(event, "kind", "POPULATION")) {
         strbuf_adds(out, json_text(event, "cause"));
     } else if (text_is(event, "kind", "SWEEP_EDITED")) {
         strbuf_addf(out, "edited, revision %lld", json_int(event, "revision"));

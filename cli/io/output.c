@@ -73,6 +73,7 @@ static bool is_json_only(const json_t *row, const char *key)
 {
     return strcmp(key, JSON_ONLY_KEY) == 0 || strcmp(key, "repeated_params") == 0
            || strcmp(key, "ends_with_result") == 0 || strcmp(key, "resumed_at") == 0
+           || strcmp(key, "schedule") == 0
            || (strcmp(key, "duration_ms") == 0
                && json_object_get(row, "attempts") != NULL)
            || (strcmp(key, "next") == 0 && json_object_get(row, "trials") != NULL)

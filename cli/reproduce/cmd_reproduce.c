@@ -24,6 +24,7 @@
 #include "client/reports/run_diff.h"
 #include "core/record.h"
 #include "core/seed_tags.h"
+#include "core/spec/population.h"
 #include "core/spec/spec_continue.h"
 #include "core/spec/spec_reproduce.h"
 #include "core/spec/spec_set.h"
@@ -156,11 +157,27 @@ static uint32_t number_of(const json_t *trial)
     return run_number(number, run > 0 ? run : 1);
 }
 
+/* As `stop.schedule` takes it; owned. */
+static char *schedule_text(const json_t *members)
+{
+    AUTO_JSON json_t *entries = json_array();
+    for (size_t i = 1; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+        json_push(entries, json_pack("{sIsO}", "step", json_int(member, "source_step"),
+                                     "params", json_object_get(member, "params")));
+    }
+    return json_dump_line(entries);
+}
+
 /* The sweep's file with one trial, the run's point, to its end. */
 static enum err_code
 make_text(const struct reproduction *repro, char **text_out, struct err *err)
 {
-    AUTO_JSON json_t *params = trial_chosen_params(repro->trial);
+    const json_t *members = json_object_get(repro->trial, "schedule");
+    const json_t *origin = json_array_get(members, 0);
+    AUTO_FREE char *schedule = schedule_text(members);
+    AUTO_JSON json_t *params =
+        trial_chosen_params(origin != NULL ? origin : repro->trial);
     AUTO_FREE char *point = json_dump_line(params);
     AUTO_SWEEP_SPEC struct sweep_spec *newest = spec_of(repro->sweep);
     struct spec_reproduce of = {
@@ -170,6 +187,11 @@ make_text(const struct reproduction *repro, char **text_out, struct err *err)
         .run_id = json_text(repro->trial, "run_id"),
         .seed = json_str(json_object_get(repro->trial, "tags"), TAG_SEED),
         .point = point,
+        .schedule = spec_text_has_population(json_text(repro->revision, "text"))
+                        ? schedule
+                        : NULL,
+        .origin = origin != NULL ? (uint32_t)json_int(origin, "trial")
+                                 : number_of(repro->trial),
         .newest = newest,
     };
     enum err_code code = spec_reproduce_text(&of, text_out, err);
@@ -591,7 +613,8 @@ const struct verb cli_reproduce = {
             "early stopping. It then compares the metrics point by point, and lists\n"
             "differences in the host, the environment and the project files. The trial runs\n"
             "on the agents of `winnow coordinator` if it has any, or else where its sweep did.\n"
-            "If RUN continues another trial, that one is reproduced first.\n\n"
+            "If RUN continues another trial, that one is reproduced first. A member of a\n"
+            "population is trained with its ancestors' schedule.\n\n"
             "Exit status: 0 if the metrics are identical, 1 if they differ.\n\n"
             REF_TEXT,
     .example = "  winnow reproduce last/3\n",

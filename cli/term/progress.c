@@ -44,7 +44,9 @@ void progress_init(struct progress *progress, bool quiet)
 
 static uint64_t done_of(const struct progress_view *view)
 {
-    return (uint64_t)view->counts[TRIAL_FINISHED] + view->counts[TRIAL_PRUNED];
+    return view->is_population
+               ? view->step
+               : (uint64_t)view->counts[TRIAL_FINISHED] + view->counts[TRIAL_PRUNED];
 }
 
 /* Whole seconds, at least one. */
@@ -96,8 +98,9 @@ void progress_line(const struct progress *progress,
         uint64_t total = view->total > done_of(view) ? view->total : done_of(view);
         strbuf_addf(out, "/%llu", (unsigned long long)total);
     }
-    strbuf_adds(out, " done");
-    add_count(view->counts[TRIAL_PRUNED], "of them pruned", out);
+    strbuf_adds(out, view->is_population ? " steps done" : " done");
+    add_count(view->is_population ? 0 : view->counts[TRIAL_PRUNED], "of them pruned",
+              out);
     if (view->waiting != NULL) {
         strbuf_adds(out, ", waiting");
     } else {
@@ -278,6 +281,11 @@ void progress_from_status(const json_t *sweep, struct progress_view *out)
         .paused = strcmp(json_text(sweep, "state"), "paused") == 0,
         .waiting = json_str(sweep, "waiting"),
     };
+    out->is_population = json_int(sweep, "last_step") > 0;
+    if (out->is_population) {
+        out->step = (uint64_t)json_int(sweep, "step");
+        out->total = (uint64_t)json_int(sweep, "last_step");
+    }
     out->has_best = best != NULL && json_f64_value(best, &out->best) == ERR_OK;
     out->has_best_trial = out->has_best;
     for (enum trial_state state = 0; state < TRIAL_STATE_NR; state++) {

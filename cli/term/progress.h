@@ -23,7 +23,9 @@ progress_describe_fn(const struct where *where, const char *id, struct strbuf *l
 struct progress_view {
     const char *name;
     uint32_t counts[TRIAL_STATE_NR];
-    uint64_t total; /* 0: not known */
+    uint64_t total;     /* 0: not known */
+    bool is_population; /* so `total` counts steps, and … */
+    uint64_t step;      /* … this is the one that all members have passed */
     bool has_best;
     double best;
     bool has_best_trial;

@@ -142,6 +142,9 @@ read_sweep(struct look *look, struct follow_up *next, struct err *err)
                != ERR_OK) {
         return err->code;
     }
+    /* A new training starts as the first ancestor of a copy did. */
+    json_copy_member(json_array_get(json_object_get(next->best, "schedule"), 0),
+                     "params", next->best, "params");
     return read_spec(next, err);
 }
 

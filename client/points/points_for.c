@@ -4,6 +4,7 @@
 
 #include "base/json_reader.h"
 #include "client/connection/results.h"
+#include "core/spec/population.h"
 #include "pruners/registry.h"
 #include "samplers/registry.h"
 
@@ -190,7 +191,8 @@ enum err_code points_for_check_names(const struct points_for *points,
     return strict ? point_columns_strict(points->spec, params, err) : ERR_OK;
 }
 
-/* The trials of another sweep that are not excluded, in pages. */
+/* The trials of another sweep that are not excluded, in pages. A copy in a population
+ * is left out too: its result is mostly that of its ancestors' parameters. */
 static enum err_code
 trials_of(const struct where *where, const char *sweep, json_t *rows, struct err *err)
 {
@@ -202,6 +204,8 @@ trials_of(const struct where *where, const char *sweep, json_t *rows, struct err
     if (code == ERR_OK) {
         code = look_ask(look, "revisions", "sweep", sweep, &revisions, err);
     }
+    bool has_copies =
+        spec_text_has_population(json_text(json_array_get(revisions, 0), "text"));
     for (int64_t offset = 0; code == ERR_OK; offset += TRIALS_PAGE) {
         AUTO_JSON json_t *args = json_object();
         AUTO_JSON json_t *page = NULL;
@@ -211,7 +215,8 @@ trials_of(const struct where *where, const char *sweep, json_t *rows, struct err
         code = look_query(look, "trials", args, &page, err);
         for (size_t i = 0; i < json_array_size(page); i++) {
             json_t *trial = json_array_get(page, i);
-            if (!json_flag(trial, "excluded")) {
+            if (!json_flag(trial, "excluded")
+                && !(has_copies && json_str(trial, "continues") != NULL)) {
                 json_push(rows, json_incref(trial));
             }
         }

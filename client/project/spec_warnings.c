@@ -13,6 +13,7 @@
 #include "core/spec/command.h"
 #include "core/spec/guess.h"
 #include "core/spec/input_spec.h"
+#include "core/spec/population.h"
 #include "core/spec/spec_config.h"
 #include "core/spec/spec_continue.h"
 #include "core/spec/spec_read.h"
@@ -320,6 +321,12 @@ enum err_code spec_file_warn(const struct spec_file *file,
     warn_of_archive_subdir(file, spec, warn);
     spec_file_warn_guess_off_grid(file, spec, warn);
     warn_of_stop_goal(file, spec, warn);
+    if (spec->population != NULL && spec->population->ignores_budget) {
+        warn("%s: warning: the pruner 'pbt' ignores 'budget.trials' and "
+             "'budget.patience'; "
+             "its 'population' and 'max' decide how much is trained",
+             file->source);
+    }
     warn_of_unused_params(file, spec, warn);
     warn_of_bypassed_inputs(file, spec, warn);
     warn_of_faults(&warnings.hints, warnings.hints.len, warn);

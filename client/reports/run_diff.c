@@ -113,10 +113,12 @@ enum err_code run_diff(struct look *look,
     bool same = false;
     json_put(report, "metrics", metrics);
     json_put(report, "files", json_array());
-    if (look_ask(look, "trials", "sweep", new_sweep, &trials, err) != ERR_OK
-        || look_ask(look, "show", "ref", json_text(json_array_get(trials, 0), "run_id"),
-                    &now, err)
-               != ERR_OK) {
+    if (look_ask(look, "trials", "sweep", new_sweep, &trials, err) != ERR_OK) {
+        return err->code;
+    }
+    /* There are several only if it follows a schedule. */
+    const json_t *last = json_array_get(trials, json_array_size(trials) - 1);
+    if (look_ask(look, "show", "ref", json_text(last, "run_id"), &now, err) != ERR_OK) {
         return err->code;
     }
     const struct metric_run runs[] = { metric_run_of(trial), metric_run_of(now) };

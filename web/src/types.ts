@@ -134,7 +134,17 @@ export interface FoldMean {
 }
 
 /** What `show` gives of a trial or of a run that a client made. */
+/** A trial in a population that trained the model from `first_step` on. */
+export interface Member {
+  trial: number;
+  run_id: string;
+  first_step?: number;
+  params: Record<string, unknown>;
+}
+
 export interface RunDetails extends FoldMean {
+  /** Of a copy in a population: its ancestors, then itself. */
+  schedule?: Member[];
   run_id: string;
   name?: string;
   kind?: string;

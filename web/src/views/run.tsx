@@ -22,6 +22,7 @@ import { Notes, Tags } from "../run/notes";
 import { Origin } from "../run/origin";
 import { Output } from "../run/output";
 import { Params } from "../run/params";
+import { Schedule } from "../run/schedule";
 import { getRun } from "../run/tracked";
 import { useExperimentRights } from "../session";
 import { Events, Why } from "../run/why";
@@ -100,7 +101,8 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
       <div class="grid"><Params run={run} sweep={sweep} />
         <Metrics run={run} metrics={metrics ?? []} /></div>
       {isFold ? <Configuration parent={parent} /> : null}
-      <RunCharts runs={[run]} live={live} />
+      {run.schedule === undefined ? <RunCharts runs={[run]} live={live} />
+        : <Schedule run={run} members={run.schedule} live={live} />}
       {!hasChildren ? null
         : <Children {...family} title={run.repeated === true ? "Runs" : "Child runs"} />}
       <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />
