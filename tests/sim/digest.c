@@ -258,6 +258,8 @@ static void compare_stopping(struct compare *compare,
                    bits_of(y->entries.ptr[k].loss));
         }
     }
+    expect(compare, "ranked at", a->ranked_step, b->ranked_step);
+    expect(compare, "first copy", (int64_t)a->first_copy, (int64_t)b->first_copy);
     expect(compare, "standing by", a->standby.len, b->standby.len);
     for (uint32_t i = 0; i < a->standby.rungs.len && compare->same; i++) {
         expect(compare, "stands by at rung", standby_rung(&a->standby, i),

@@ -10,6 +10,7 @@
  * seed
  *     --hosts                          jobs on hosts with outages for every seed
  *     --commands                       sweeps held by commands for every seed
+ *     --populations                    the pruner `pbt` for every seed
  *     --matrix                         an edited matrix for every seed
  *     --expect-caught                    succeed if one of the seeds fails
  *     --seconds S                        stop early after S seconds
@@ -42,7 +43,7 @@ static int usage(void)
 {
     fprintf(stderr, "usage: winnow-sim [--seed N | --seeds A..B] [--verbose] "
                     "[--without FAULT] [--store] [--wire] [--jobs] [--commands] "
-                    "[--hosts] [--matrix] "
+                    "[--hosts] [--matrix] [--populations] "
                     "[--expect-caught] [--seconds S]\nfaults:");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         fprintf(stderr, " %s", fault_name((enum fault)fault));
@@ -119,6 +120,8 @@ static bool parse(int argc, char **argv, struct options *options)
             options->mask |= PLAN_COMMANDS;
         } else if (strcmp(argv[i], "--matrix") == 0) {
             options->mask |= PLAN_MATRIX;
+        } else if (strcmp(argv[i], "--populations") == 0) {
+            options->mask |= PLAN_POPULATIONS;
         } else if (strcmp(argv[i], "--expect-caught") == 0) {
             options->expect_caught = true;
             options->mask |= PLAN_NO_MATRIX; /* most mutants need none */
@@ -178,13 +181,14 @@ static void explain(uint64_t seed, uint64_t mask, const char *failure)
             printf(" %s", fault_name((enum fault)fault));
         }
     }
-    printf("\n  again: winnow-sim --seed %llu%s%s%s%s%s%s", (unsigned long long)seed,
+    printf("\n  again: winnow-sim --seed %llu%s%s%s%s%s%s%s", (unsigned long long)seed,
            (mask & PLAN_STORE) != 0 ? " --store" : "",
            (mask & PLAN_WIRE) != 0 ? " --wire" : "",
            (mask & PLAN_JOBS) != 0 ? " --jobs" : "",
            (mask & PLAN_HOSTS) != 0 ? " --hosts" : "",
            (mask & PLAN_COMMANDS) != 0 ? " --commands" : "",
-           (mask & PLAN_MATRIX) != 0 ? " --matrix" : "");
+           (mask & PLAN_MATRIX) != 0 ? " --matrix" : "",
+           (mask & PLAN_POPULATIONS) != 0 ? " --populations" : "");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         if ((mask >> fault & 1) == 0) {
             printf(" --without %s", fault_name((enum fault)fault));

@@ -467,3 +467,11 @@ mutant(records_are_no_progress agent/saves/engine/running.c
 mutant(rewind_is_not_marked agent/saves/engine/settling.c
   [==[saves->marks.is_rewinding = true;]==]
   [==[]==])
+
+mutant(source_does_not_wait coordinator/engine/trials/population.c
+  [==[found = is_new_copy(copy, trial) &&]==]
+  [==[found = false &&]==] --populations)
+
+mutant(best_members_are_replaced coordinator/engine/trials/ranking.c
+  [==[return loss_of(x) < loss_of(y) ? -1 : 1;]==]
+  [==[return loss_of(x) < loss_of(y) ? 1 : -1;]==] --populations)

@@ -633,6 +633,7 @@ void nodes_destroy(struct sim *sim)
     }
     vec_fini(&sim->nodes);
     folders_fini(&sim->shared);
+    folders_fini(&sim->stored);
 }
 
 /* A folder of the node that nobody needs; NULL: there is none. */

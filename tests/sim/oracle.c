@@ -259,7 +259,7 @@ void oracle_started(struct sim *sim, const struct proc *proc)
     struct o_attempt *attempt = oracle_attempt(sim->oracle, proc->key);
     attempt->starts++;
     attempt->resumes = proc->resumed;
-    SIM_CHECK(sim, !attempt->fresh || !proc->resumed,
+    SIM_CHECK(sim, !attempt->fresh || !proc->resumed || proc->is_imported,
               "checkpoint: %llx resumes from a folder that is not its trial's",
               (unsigned long long)key_pack(proc->key));
     if (oracle_checkpoint(sim, proc->key) != CHECKPOINT_NONE) {

@@ -62,7 +62,11 @@ check_whole(struct sim *sim, const struct o_attempt *attempt, uint32_t steps)
         const struct objective *of = results_at(spec, i);
         unsigned name = strcmp(of->metric, trial_metric_names[0]) == 0 ? 0 : 1;
         uint64_t last = (uint64_t)1 << (steps - 1);
-        uint64_t needed = of->read == READ_LAST ? last : last | (last - 1);
+        /* The earlier steps of a copy are its source's. */
+        uint64_t needed =
+            of->read == READ_LAST || oracle_trial(sim, attempt->key)->is_copy
+                ? last
+                : last | (last - 1);
         uint64_t missing = needed & ~history_steps(sim, attempt, name);
         SIM_CHECK(sim, missing == 0,
                   "checkpoint: %llx has a value though steps %llx of '%s' are missing",
@@ -97,7 +101,9 @@ void oracle_check_history(struct sim *sim,
                      && strstr(record->cause, "that of the other reports") != NULL;
     const struct proc *proc = proc_of(sim, attempt->key);
     if (ended->has_value && attempt->resumed && reports_all_steps(sim) && !is_warned
-        && !oracle_may_be_cut(sim, attempt)) {
+        && !oracle_may_be_cut(sim, attempt)
+        && (!oracle_trial(sim, attempt->key)->is_copy
+            || committed_steps(attempt, 0) != 0)) {
         check_whole(sim, attempt, proc->printed);
     }
     SIM_CHECK(sim,

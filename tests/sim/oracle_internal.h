@@ -45,6 +45,7 @@ struct o_attempt {
                       wanted */
     bool untidy;   /* its reports may be lost or repeated within a connection */
     bool must_survive; /* it was running when everything was cut off */
+    bool has_arrived;  /* at the rung of its population */
     enum stop_reason stop;
     int64_t stop_step;
     int32_t stop_rung;   /* of the rule that stopped it; -1: none */
@@ -85,9 +86,14 @@ struct o_trial {
     double value;
     double results[RESULTS_MAX]; /* by the file then */
     int32_t standby_rung;        /* pruned there, and may go on; -1: not */
-    bool was_hopeless;           /* there, before a better trial left that rung */
-    uint32_t generation;         /* of the rules then */
-    int64_t not_before_ms;       /* its back-off, by the coordinator's clock */
+    bool is_copy, has_waited;
+    uint32_t source;
+    uint32_t new_source; /* 1 + that, until the population is ranked again */
+    int64_t rung_step;   /* where it last waited for its population */
+    double rung_value;
+    bool was_hopeless;     /* there, before a better trial left that rung */
+    uint32_t generation;   /* of the rules then */
+    int64_t not_before_ms; /* its back-off, by the coordinator's clock */
 };
 
 struct o_sweep {
@@ -104,6 +110,7 @@ struct o_sweep {
     uint32_t generation;        /* of the rules of early stopping */
     struct map_str rungs;       /* reached: revision, rung and trial in words */
     uint32_t counts[TRIAL_STATE_NR];
+    int64_t ranked_step;    /* of its population */
     uint64_t resumed_at;    /* number of the committed record */
     uint32_t revalued;      /* times that a finished trial has got another value */
     bool is_cell;           /* its name may change or recur; see matrix.c */
@@ -275,5 +282,14 @@ bool oracle_is_current(struct sim *sim, const struct o_attempt *attempt);
 /* Whether this attempt or an earlier one has two points of the metric in a row at one
  * step, as when a posted point is duplicated. */
 bool oracle_shares_steps(struct sim *sim, struct attempt_key key, unsigned name);
+
+/* ---- oracle_population.c */
+
+void oracle_population(struct sim *sim, const struct record *record);
+void oracle_copied(struct sim *sim, const struct record *record);
+void oracle_member_promoted(struct sim *sim, const struct record *record);
+/* It waits, or a copy may yet start from it. */
+bool oracle_needs_stored_files(struct o_sweep *sweep, const struct o_trial *trial);
+void oracle_population_finished(struct sim *sim, uint32_t key);
 
 #endif

@@ -104,8 +104,8 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
     /* Deleted files cannot follow a trial that a retried repeat moves past another. */
     uint32_t misplaced = 0;
     uint32_t moves = sweep->revalued * (front ? rule->keep_len : 1);
-    if (sweep->is_confirmed) {
-        return; /* confirming changes the ranking, but deletes no files */
+    if (sweep->is_confirmed || sweep->spec->population != NULL) {
+        return; /* confirming deletes no files, and members keep theirs longer */
     }
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
@@ -127,7 +127,7 @@ void oracle_kept(struct sim *sim, const struct o_sweep *sweep)
 
 void oracle_files_ranked(struct sim *sim, const struct record *record)
 {
-    const struct o_sweep *sweep = oracle_sweep(sim, record->key);
+    struct o_sweep *sweep = oracle_sweep(sim, record->key);
     const struct keep_entry *first = &record->as.files_ranked.trials[0];
     /* The oracle's results do not follow confirmation or edited constraints. */
     bool knows_order = !sweep->is_confirmed
@@ -136,6 +136,13 @@ void oracle_files_ranked(struct sim *sim, const struct record *record)
     bool is_best = false;
     for (size_t i = 0; i < sweep->trials.len; i++) {
         const struct o_trial *trial = &sweep->trials.ptr[i];
+        bool is_needed = oracle_needs_stored_files(sweep, trial);
+        for (size_t k = 0; is_needed && k < record->as.files_ranked.len; k++) {
+            SIM_CHECK(sim,
+                      first[k].run != trial->run_key
+                          || first[k].standing == STANDING_BEST,
+                      "population: trial %zu may lose files that are needed", i);
+        }
         if (may_be_best(sweep, trial)) {
             has_best = true;
             is_best |= trial->run_key == first->run

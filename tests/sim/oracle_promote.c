@@ -96,12 +96,15 @@ void oracle_stands_by(struct sim *sim,
                    && attempt->generation == sweep->generation
                    && sweep->spec->run.checkpoint != CHECKPOINT_NONE
                    && place_of(sweep, attempt->key.trial, attempt->stop_rung).known;
-    bool expected =
-        ended->state == TRIAL_PRUNED && at_rung && !sweep_state_is_final(sweep->state);
+    bool expected = attempt->has_arrived
+                    || (ended->state == TRIAL_PRUNED && at_rung
+                        && !sweep_state_is_final(sweep->state));
     SIM_CHECK(sim, ended->standby == expected,
               "promotion: %llx stands by: %d, by its stop %d", named(attempt->key),
               (int)ended->standby, (int)expected);
-    trial->standby_rung = ended->standby ? attempt->stop_rung : -1;
+    trial->standby_rung = attempt->has_arrived ? 0
+                          : ended->standby     ? attempt->stop_rung
+                                               : -1;
     trial->was_hopeless = false;
     trial->generation = sweep->generation;
 }
@@ -110,7 +113,7 @@ bool oracle_may_go_on(struct o_sweep *sweep, const struct o_trial *trial)
 {
     return trial->state == TRIAL_PRUNED && trial->standby_rung >= 0
            && trial->generation == sweep->generation
-           && !sweep_state_is_final(sweep->state);
+           && (!sweep_state_is_final(sweep->state) || sweep->spec->population != NULL);
 }
 
 /* Nothing runs, and no trial on standby is ahead of this one. After an edit, finished
@@ -140,6 +143,10 @@ void oracle_promoted(struct sim *sim, const struct record *record)
     struct o_trial *trial = oracle_trial(sim, record->key);
     SIM_CHECK(sim, oracle_may_go_on(sweep, trial),
               "promotion: %llx goes on and did not stand by", named(record->key));
+    if (sweep->spec->population != NULL) {
+        oracle_member_promoted(sim, record);
+        return;
+    }
     struct place place = place_of(sweep, record->key.trial, trial->standby_rung);
     SIM_CHECK(sim,
               why->rung == trial->standby_rung

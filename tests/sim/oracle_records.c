@@ -98,7 +98,7 @@ static void on_edited(struct sim *sim, const struct record *record)
     }
     AUTO_STRBUF struct strbuf keys = STRBUF_INIT(4096);
     IGNORE_ERR(sweep_spec_diff(was, sweep->spec, &keys) > 0, "the keys say it");
-    if (strstr(strbuf_cstr(&keys), "stop") != NULL) {
+    if (strstr(strbuf_cstr(&keys), "stop") != NULL && was->population == NULL) {
         oracle_rules_changed(sweep);
     }
     uint32_t budget = sweep->spec->budget.trials;
@@ -117,9 +117,13 @@ static void on_state(struct sim *sim, const struct record *record)
             || strcmp(record->cause, "every point tried") == 0)) {
         oracle_nobody_goes_on(sim, record->key.sweep);
     }
+    if (record->as.sweep_state.end == SWEEP_END_TRIED
+        && sweep->spec->population != NULL) {
+        oracle_population_finished(sim, record->key.sweep);
+    }
     oracle_check_no_point_lost(sim, record);
     sweep->state = record->as.sweep_state.state;
-    if (sweep_state_is_final(sweep->state)) {
+    if (sweep_state_is_final(sweep->state) && sweep->spec->population == NULL) {
         sweep->generation++; /* who stood by does not any more */
     }
     sweep->must_pause = false;
@@ -187,6 +191,9 @@ static void on_trial(struct sim *sim, const struct record *record)
     SIM_CHECK(sim, budget == 0 || created->by_user || begun(sweep) <= budget,
               "budget: sweep %u makes trial %u of %u", record->key.sweep, begun(sweep),
               budget);
+    if (created->source > 0) {
+        oracle_copied(sim, record);
+    }
     sim->totals.trials++;
 }
 
@@ -205,7 +212,9 @@ static void trial_becomes(struct sim *sim, struct attempt_key key, enum trial_st
               "ends: trial %u/%u ends twice", key.sweep, key.trial);
     sweep->counts[trial->state] -= one;
     trial->state = to;
-    trial->cut_by_stop = to == TRIAL_CANCELLED && sweep->state == SWEEP_STOPPED;
+    trial->cut_by_stop =
+        to == TRIAL_CANCELLED
+        && (sweep->state == SWEEP_STOPPED || sweep->spec->population != NULL);
     trial->was_over = to == TRIAL_FINISHED || to == TRIAL_PRUNED
                       || (to == TRIAL_CANCELLED && !trial->cut_by_stop) || trial->awaits
                       || (trial->was_over && !goes_on);
@@ -321,7 +330,8 @@ static void check_folder(struct sim *sim, const struct record *record)
         "checkpoint: %llx begins with an empty folder: %d, the files are at agent "
         "%u, it goes to agent %u",
         named(record->key), (int)assigned->fresh, trial->holder, assigned->agent);
-    SIM_CHECK(sim, !fresh || record->cause != NULL,
+    SIM_CHECK(sim,
+              !fresh || record->cause != NULL || trial->is_copy || trial->has_waited,
               "checkpoint: %llx begins anew and does not say why", named(record->key));
 }
 
@@ -341,7 +351,10 @@ static void check_rules(struct sim *sim, const struct record *record)
 static void on_assigned(struct sim *sim, const struct record *record)
 {
     check_rules(sim, record);
-    if (record->key.trial < RUN_NUMBERS) { /* else its trial began before an edit */
+    /* A repeated trial or a waiting member may have begun before an edit. */
+    if (record->key.trial < RUN_NUMBERS
+        && (oracle_sweep(sim, record->key)->spec->population == NULL
+            || record->as.assigned.promotion.rule == NULL)) {
         check_point_is_allowed(sim, record);
     }
     check_begins_in_budget(sim, record);
@@ -410,8 +423,9 @@ static void on_started(struct sim *sim, const struct record *record)
               (int)record->as.started.resumed, (int)attempt->resumes);
     attempt->started = true;
     attempt->resumed = record->as.started.resumed;
-    oracle_trial(sim, record->key)->holder = attempt->agent;
-    oracle_trial(sim, record->key)->from_scratch &= attempt->resumed;
+    struct o_trial *trial = oracle_trial(sim, record->key);
+    trial->holder = attempt->agent;
+    trial->from_scratch &= attempt->resumed && !trial->is_copy && !trial->has_waited;
 }
 
 /* What was printed, from the newest attempt back. */
@@ -593,7 +607,11 @@ static void on_dropped(struct sim *sim, const struct record *record)
     struct o_trial *trial = oracle_trial(sim, record->key);
     SIM_CHECK(sim, trial_state_is_final(trial->state),
               "artifacts: %llx lost its files and may go on", named(record->key));
-    trial->dropped = true;
+    SIM_CHECK(sim,
+              !oracle_needs_stored_files(oracle_sweep(sim, record->key), trial)
+                  || strcmp(record->as.artifacts_dropped.path, "m") != 0,
+              "population: %llx lost files that are needed", named(record->key));
+    trial->dropped |= strcmp(record->as.artifacts_dropped.path, "m") == 0;
 }
 
 static void on_requeued(struct sim *sim, const struct record *record)
@@ -695,6 +713,9 @@ static void check_record(struct sim *sim, const struct record *record)
         return;
     case REC_POINTS:
         on_points(sim, record);
+        return;
+    case REC_POPULATION:
+        oracle_population(sim, record);
         return;
     case REC_RUNG:
         oracle_rung(sim, live_of(sim, record), record);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "core/spec/population.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/posted.h"
 #include "tests/sim/proc.h"
@@ -101,7 +102,8 @@ static void check_agents_stop(struct sim *sim,
             max ? said->value < said->threshold : said->value > said->threshold;
         bool outside =
             strcmp(said->rule, "threshold") == 0 && said->value != said->threshold;
-        bool nobody_yet = said->rung >= 0 && isnan(said->threshold);
+        bool nobody_yet =
+            (said->rung >= 0 || spec->population != NULL) && isnan(said->threshold);
         bool stalled =
             strcmp(said->rule, "patience") == 0 && said->value == said->threshold;
         bool missed = isnan(said->value) || worse || stalled || outside || nobody_yet;
@@ -224,14 +226,21 @@ void oracle_judge_end(struct sim *sim,
                       const struct o_attempt *attempt,
                       const struct rec_ended *ended)
 {
-    bool own = ended->end == END_EXITED || ended->end == END_FAILED;
+    const struct population *population =
+        oracle_sweep(sim, attempt->key)->spec->population;
+    bool passed_max =
+        population != NULL && steps_printed(sim, attempt->key) > population->max + 1;
+    bool own = (ended->end == END_EXITED && !passed_max) || ended->end == END_FAILED;
     SIM_CHECK(sim, !own || ended->log_actions != 0 || !was_cut(sim, attempt->key),
               "ends: %llx was ended with its job, and it counts as its own end",
               named(attempt));
+    if (attempt->has_arrived) {
+        return; /* by a stop, or because the program exits at its rung */
+    }
     SIM_CHECK(sim, ended->state != TRIAL_PRUNED || attempt->stop == STOP_PRUNED,
               "stops: %llx ended pruned, and no rule told it to", named(attempt));
     SIM_CHECK(sim,
-              ended->state != TRIAL_FINISHED || attempt->done
+              ended->state != TRIAL_FINISHED || attempt->done || passed_max
                   || oracle_may_be_cut(sim, attempt),
               "stops: %llx finished though it did not end by itself", named(attempt));
     SIM_CHECK(sim, ended->state != TRIAL_PRUNED || !attempt->done || !ended->has_value,

@@ -146,6 +146,13 @@ void plan_make(struct sim *sim, uint64_t faults_mask)
     bool drawn = rng_chance(&own, 0.15) && (faults_mask & PLAN_NO_MATRIX) == 0;
     plan->matrix = !plan->handed_on && !plan->commands && !plan->always_fails
                    && (drawn || (faults_mask & PLAN_MATRIX) != 0);
+    own = sim_stream(sim, "populations", 0);
+    drawn = rng_chance(&own, 0.1) && (faults_mask & PLAN_NO_MATRIX) == 0;
+    plan->populations =
+        !plan->handed_on && (drawn || (faults_mask & PLAN_POPULATIONS) != 0);
+    if (plan->populations) {
+        plan->faults &= ~(1u << FAULT_POSTED); /* their steps would end every member */
+    }
 }
 
 bool plan_thins_points(const struct plan *plan)

@@ -59,11 +59,14 @@ enum fault {
 #define PLAN_JOBS (UINT32_C(1) << 29)
 /* Sweeps are held by commands in every run, not only in some. */
 #define PLAN_COMMANDS (UINT64_C(1) << 32)
-/* A user edits a matrix in every run that allows one, or else in none. */
+/* A user edits a matrix in every run that allows one, or else in none, which also rules
+ * out a drawn population. */
 #define PLAN_MATRIX    (UINT64_C(1) << 33)
 #define PLAN_NO_MATRIX (UINT64_C(1) << 34)
 /* The jobs run on hosts that have outages, in every run. */
 #define PLAN_HOSTS (UINT64_C(1) << 35)
+/* All sweep files have a population, in every run that allows it. */
+#define PLAN_POPULATIONS (UINT64_C(1) << 36)
 static_assert(FAULT_NR <= 29, "faults and plans share the bits of a mask");
 
 struct plan_agent {
@@ -91,11 +94,12 @@ struct plan {
     bool hosts;         /* the jobs run on hosts (outage.h) … */
     bool only_outages;  /* … to which nothing else happens */
     bool look_fails;    /* … while all of them are cut off */
-    bool commands;  /* all agents but the first belong to commands (commands.h) … */
-    bool on_demand; /* … which also start the coordinator */
-    bool matrix;    /* a user also edits and runs a matrix (matrix.h) */
-    bool store;     /* the coordinator has a real SQLite store (home.h) */
-    bool wire;      /* messages cross the network as bytes (frames.h) */
+    bool commands;    /* all agents but the first belong to commands (commands.h) … */
+    bool on_demand;   /* … which also start the coordinator */
+    bool matrix;      /* a user also edits and runs a matrix (matrix.h) */
+    bool populations; /* the sweep files have the pruner `pbt` */
+    bool store;       /* the coordinator has a real SQLite store (home.h) */
+    bool wire;        /* messages cross the network as bytes (frames.h) */
     uint32_t user_slots; /* of the coordinator; 0: any number */
     size_t batch_max;    /* most records of one commit */
     int64_t commit_ms_max;

@@ -135,6 +135,11 @@ static void proc_end(struct sim *sim, struct proc *proc, int32_t code, uint32_t 
         return;
     }
     proc->state = PROC_DEAD;
+    const struct folders *folders =
+        sim->plan.populations ? node_folders(sim, proc->node, proc->key) : NULL;
+    if (folders != NULL && folder_steps(folders, proc->key) > 0) {
+        folder_write(&sim->stored, proc->key, folder_steps(folders, proc->key));
+    }
     TRACE(sim, "program of %llx ends, exit %llu, signal %llu", key_pack(proc->key),
           (uint32_t)code, signal);
     if (code == 0 && signal == 0 && !proc->term_sent && !proc->kill_sent
@@ -262,6 +267,30 @@ static void on_exec(struct sim *sim, uint64_t number, uint64_t unused)
     sim_in_ms(sim, proc->plan.interval_ms, on_line, number, 0);
 }
 
+/* Every second program obeys WINNOW_STOP_STEP, and one in eight does not end at `max`.
+ */
+static void start_member(struct sim *sim,
+                         struct proc *proc,
+                         struct folders *folders,
+                         struct member_start member)
+{
+    struct rng rng = sim_stream(sim, "member", key_pack(proc->key));
+    uint32_t length = POPULATION_STEPS + (rng_chance(&rng, 0.125) ? 4 : 0);
+    uint32_t asked = (uint32_t)member.stop_step + (rng_chance(&rng, 0.5) ? 1 : 0);
+    if (proc->plan.points > 0) {
+        proc->plan.points = rng_chance(&rng, 0.5) && asked < length ? asked : length;
+    }
+    struct attempt_key source = { .sweep = proc->key.sweep,
+                                  .trial = member.source - 1 };
+    if (member.source > 0 && proc->printed == 0
+        && folder_steps(&sim->stored, source) > 0) {
+        proc->printed = folder_steps(&sim->stored, source);
+        proc->is_imported = true;
+        proc->resumed = source.trial == proc->key.trial;
+        folder_write(folders, proc->key, proc->printed);
+    }
+}
+
 struct proc *proc_start(struct sim *sim,
                         size_t node,
                         uint64_t boot,
@@ -285,6 +314,9 @@ struct proc *proc_start(struct sim *sim,
     }
     proc->printed = folders != NULL ? folder_steps(folders, start->key) : 0;
     proc->resumed = proc->printed > 0;
+    if (start->as.start.member.stop_step > 0) {
+        start_member(sim, proc, folders, start->as.start.member);
+    }
     vec_push(&sim->procs, proc);
     sim_in_ms(sim, proc->plan.start_ms, on_exec, proc->number, 0);
     return proc;

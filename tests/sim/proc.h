@@ -42,6 +42,7 @@ struct proc {
     enum proc_state state;
     uint32_t printed; /* steps, those of the checkpoint it began with included */
     bool resumed;     /* it began with one */
+    bool is_imported; /* that checkpoint came from stored files */
     bool saved;       /* it has written another */
     bool notes_printed;
     bool term_wanted, term_sent, kill_sent;

@@ -119,6 +119,7 @@ struct sim {
     VEC(struct proc *) procs;  /* of all nodes, ever */
     struct preps *preps;       /* of all nodes */
     struct folders shared;     /* checkpoints that every node sees */
+    struct folders stored;     /* what attempts have left as artifacts */
     struct sim_site *site;     /* NULL: there are no jobs */
     struct bundles *bundles;   /* NULL: there is no shared directory */
     struct commands *commands; /* NULL: the coordinator holds all sweeps */

@@ -37,6 +37,9 @@ struct trial_plan {
     unsigned log_actions;      /* of the rule that its first line matches; 0: none */
 };
 
+/* Of the members of a population. */
+#define POPULATION_STEPS 12
+
 /* Metrics every program prints. */
 #define TRIAL_METRICS 2u
 extern const char *const trial_metric_names[TRIAL_METRICS]; /* the objective first */

@@ -15,6 +15,7 @@
 #include "tests/sim/matrix.h"
 #include "tests/sim/oracle.h"
 #include "tests/sim/site.h"
+#include "tests/sim/trial_model.h"
 
 /* A submitter that hears nothing sends again. */
 #define SUBMIT_AGAIN_MS 10000
@@ -51,6 +52,7 @@ struct sweep_file {
     int weight, priority;   /* of `run`; weight 0: not said */
     const char *checkpoint; /* of `run`; NULL: none */
     const char *stop;       /* NULL: none */
+    int population, every;  /* of the pruner `pbt`, which replaces it; or 0 */
     char *objective;        /* the first one */
     const char *second;     /* another one; NULL: none */
     const char *repeats;    /* NULL: none */
@@ -138,7 +140,13 @@ static char *file_text(const struct sweep_file *file)
     if (file->checkpoint != NULL) {
         strbuf_addf(&text, "  checkpoint: %s\n", file->checkpoint);
     }
-    if (file->stop != NULL) {
+    if (file->population > 0) {
+        strbuf_addf(
+            &text,
+            "stop: {pruner: pbt, population: %d, every: %d, max: %d, mutate: [%s]}\n",
+            file->population, file->every, POPULATION_STEPS,
+            file->enqueues ? "a, b" : "b");
+    } else if (file->stop != NULL) {
         strbuf_addf(&text, "stop: %s\n", file->stop);
     }
     if (file->repeats != NULL) {
@@ -315,11 +323,21 @@ static void make_results(struct sim *sim, struct sweep_file *file, size_t number
 static void make_fidelity(struct sim *sim, struct sweep_file *file, size_t number)
 {
     struct rng rng = sim_stream(sim, "fidelity", number);
-    file->has_fidelity = !file->grid && !sim->plan.handed_on && file->second == NULL
-                         && file->knobs.limit_percent == 0 && rng_chance(&rng, 0.2);
+    file->has_fidelity = !file->grid && !sim->plan.populations && !sim->plan.handed_on
+                         && file->second == NULL && file->knobs.limit_percent == 0
+                         && rng_chance(&rng, 0.2);
     if (file->has_fidelity && rng_chance(&rng, 0.6)) {
         file->time_s = (int)rng_between(&rng, 30, 400);
     }
+}
+
+static void draw_population(struct sweep_file *file, struct rng *rng)
+{
+    file->population = (int)rng_between(rng, 1, 12);
+    file->every = (int)rng_between(rng, 1, 5);
+    file->checkpoint =
+        text_or(file->checkpoint, rng_chance(rng, 0.5) ? "local" : "{path: /shared}");
+    file->repeats = NULL;
 }
 
 static void file_make(struct sim *sim, struct sweep_file *file, size_t number)
@@ -357,6 +375,9 @@ static void file_make(struct sim *sim, struct sweep_file *file, size_t number)
     make_model(sim, file, number);
     make_repeats(sim, file, number);
     file->enqueues = rng_chance(&rng, 0.2);
+    if (sim->plan.populations) {
+        draw_population(file, &rng);
+    }
     file->pools = sim_site_section(sim);
     file->text = file_text(file);
 }
@@ -497,6 +518,9 @@ static void edit(struct sim *sim, struct sweep_file *file, struct rng *rng)
     }
     if (file->checkpoint != NULL && rng_chance(&other, 0.1)) {
         file->stop = draw_promotion(&other);
+    }
+    if (file->population > 0 && rng_chance(&other, 0.3)) {
+        draw_population(file, &other);
     }
     if (file->knobs.limit_percent > 0 && rng_chance(&other, 0.3)) {
         file->knobs.limit_percent = (int)rng_between(&other, 10, 90);
