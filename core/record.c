@@ -181,9 +181,8 @@ static void pack_state(struct packer *packer, struct rec_trial_state *state)
     pack_results(packer, &state->results, state->results_len);
 }
 
-static void pack_record(struct packer *packer, struct record *record)
+static void pack_body(struct packer *packer, struct record *record)
 {
-    pack_text(packer, &record->cause);
     switch (record->kind) {
     case REC_SWEEP_CREATED:
         pack_sweep_created(packer, &record->as.sweep_created);
@@ -254,6 +253,12 @@ static void pack_record(struct packer *packer, struct record *record)
     case RECORD_KIND_NR:
         return;
     }
+}
+
+static void pack_record(struct packer *packer, struct record *record)
+{
+    pack_text(packer, &record->cause);
+    pack_body(packer, record);
 }
 
 struct record *record_clone(const struct record *record)

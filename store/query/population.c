@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "base/json_reader.h"
+#include "core/spec/population.h"
 
 /* A program that ignores a parameter does so from its first copies on. */
 #define COPIES_CHECKED 32
@@ -49,6 +50,23 @@ void put_schedule(struct store_reader *reader, json_t *object, uint64_t run)
     if (json_array_size(members) > 1) {
         json_put(object, "schedule", mem_take(&members));
     }
+}
+
+bool has_population(const struct subject *subject)
+{
+    struct stmt *row = stmt_of(&subject->reader->db, SQL_SWEEP_TEXT_OF, subject->run);
+    bool found = stmt_next(row) && spec_text_has_population(col_text(row, 0));
+    stmt_end(row);
+    return found;
+}
+
+void put_best_member(struct store_reader *reader,
+                     const struct columns *columns,
+                     size_t row,
+                     json_t *findings)
+{
+    json_put_i64(findings, "trial", columns->numbers[row]);
+    put_schedule(reader, findings, columns->runs[row]);
 }
 
 void clear_copies(const struct subject *subject,

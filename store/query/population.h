@@ -7,6 +7,12 @@
 
 /* For a copy, adds `schedule`: its ancestors and itself, in the order of training. */
 void put_schedule(struct store_reader *reader, json_t *object, uint64_t run);
+bool has_population(const struct subject *subject);
+/* Its only finding. The others relate a trial's result to its own parameters. */
+void put_best_member(struct store_reader *reader,
+                     const struct columns *columns,
+                     size_t row,
+                     json_t *findings);
 /* Clears the entries of `rows` that are copies. */
 void clear_copies(const struct subject *subject,
                   const struct columns *columns,

@@ -10,7 +10,6 @@
 #include "analysis/findings/findings.h"
 #include "analysis/forecast.h"
 #include "core/spec/guess.h"
-#include "core/spec/population.h"
 #include "store/query/code_versions.h"
 #include "store/query/internal.h"
 #include "store/query/population.h"
@@ -756,21 +755,11 @@ static void put_findings(struct inquiry *inquiry, json_t *result)
     }
 }
 
-static bool has_population(const struct subject *subject)
-{
-    struct stmt *row = stmt_of(&subject->reader->db, SQL_SWEEP_TEXT_OF, subject->run);
-    bool found = stmt_next(row) && spec_text_has_population(col_text(row, 0));
-    stmt_end(row);
-    return found;
-}
-
 static void put_all(struct inquiry *inquiry, bool ranges, json_t *result)
 {
     take_sample(inquiry);
     if (inquiry->best_len > 0 && has_population(inquiry->subject)) {
-        /* The other findings relate a trial's result to its own parameters. */
-        json_put_i64(result, "trial", inquiry->columns->numbers[inquiry->best[0]]);
-        put_schedule(inquiry->reader, result, inquiry->columns->runs[inquiry->best[0]]);
+        put_best_member(inquiry->reader, inquiry->columns, inquiry->best[0], result);
     } else if (inquiry->trials.len > 0 && inquiry->best_len > 0
                && isfinite(inquiry->columns->values[inquiry->best[0]])) {
         put_findings(inquiry, result);

@@ -83,15 +83,15 @@ mutant(double_start agent/engine/core_start.c
   [==[    if (map_u64_has(&core->by_key, packed) || map_u64_has(&core->done, packed)) {]==]
   [==[    if (map_u64_has(&core->by_key, packed)) {]==])
 
-mutant(parallel_ignored coordinator/engine/schedule/sched.c
+mutant(parallel_ignored coordinator/engine/schedule/demand.c
   [==[return parallel == 0 || sweep->occupying + sweep->promised < parallel;]==]
   [==[return parallel == 0 || sweep->occupying + sweep->promised < parallel + 1;]==])
 
-mutant(user_slots_ignored coordinator/engine/schedule/sched.c
+mutant(user_slots_ignored coordinator/engine/schedule/demand.c
   [==[engine->user_slots > 0 ? engine->user_slots : UINT32_MAX;]==]
   [==[engine->user_slots > 0 ? engine->user_slots + 1 : UINT32_MAX;]==])
 
-mutant(budget_overrun coordinator/engine/schedule/sched.c
+mutant(budget_overrun coordinator/engine/schedule/demand.c
   [==[uint64_t begun = sweep_begun(sweep);]==]
   [==[uint64_t begun = sweep_begun(sweep) - sweep->counts[TRIAL_RUNNING];]==])
 
@@ -311,7 +311,7 @@ mutant(neighbor_not_blamed coordinator/engine/agents/blame.c
   [==[SEEN_BUSY_GPU, BLAME_NEIGHBOR]==]
   [==[SEEN_BUSY_GPU, BLAME_POINT]==] --seeds 101..1100)
 
-mutant(due_pause_starts_trials coordinator/engine/schedule/sched.c
+mutant(due_pause_starts_trials coordinator/engine/schedule/demand.c
   [==[ && sweep->pause != PAUSE_AWAITS_RESULTS]==]
   [==[ && true]==] --seeds 141..1140)
 

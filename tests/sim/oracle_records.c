@@ -675,6 +675,17 @@ static void on_points(struct sim *sim, const struct record *record)
 
 /* ---- all ---- */
 
+static void on_judged(struct sim *sim, const struct record *record)
+{
+    (record->kind == REC_RUNG ? oracle_rung : oracle_stop)(sim, live_of(sim, record),
+                                                           record);
+}
+
+static void on_files(struct sim *sim, const struct record *record)
+{
+    (record->kind == REC_PROJECT ? oracle_project : oracle_files_ranked)(sim, record);
+}
+
 static void check_record(struct sim *sim, const struct record *record)
 {
     switch (record->kind) {
@@ -697,7 +708,8 @@ static void check_record(struct sim *sim, const struct record *record)
         on_started(sim, record);
         return;
     case REC_STOP_REQUESTED:
-        oracle_stop(sim, live_of(sim, record), record);
+    case REC_RUNG:
+        on_judged(sim, record);
         return;
     case REC_REQUEUED:
         on_requeued(sim, record);
@@ -717,9 +729,6 @@ static void check_record(struct sim *sim, const struct record *record)
     case REC_POPULATION:
         oracle_population(sim, record);
         return;
-    case REC_RUNG:
-        oracle_rung(sim, live_of(sim, record), record);
-        return;
     case REC_AGENT:
     case REC_AGENT_STATE:
         (record->kind == REC_AGENT ? oracle_agent : oracle_agent_state)(sim, record);
@@ -729,8 +738,7 @@ static void check_record(struct sim *sim, const struct record *record)
         return;
     case REC_FILES_RANKED:
     case REC_PROJECT:
-        (record->kind == REC_PROJECT ? oracle_project : oracle_files_ranked)(sim,
-                                                                             record);
+        on_files(sim, record);
         return;
     case REC_MODEL:
     case REC_EXCLUDED:

@@ -327,6 +327,29 @@ void server_hold_slots(const struct engine *engine,
                        held_slots *held);
 void server_release_slots(held_slots *held);
 
+/* ---- demand.c */
+
+/* Trials that may still be created under the sweep's budget now. */
+uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);
+/* Its sampler has no more points, or is never asked. */
+bool sweep_is_exhausted(const struct sweep *sweep);
+/* The number of points that the user listed and that have not become trials yet. */
+uint32_t sweep_enqueued_left(const struct sweep *sweep);
+/* Trials that `budget.trials` still allows to be created; UINT64_MAX: it is not set. */
+uint64_t sweep_budget_left(const struct sweep *sweep);
+/* Whether it is running, and held by a command that is not shutting down. */
+bool sweep_is_running(const struct sweep *sweep);
+/* Whether the sweep's state and budget allow new attempts, regardless of agents. */
+bool sweep_may_run(const struct engine *engine, const struct sweep *sweep);
+/* Whether fewer than run.parallel attempts hold a slot. */
+bool sweep_below_parallel(const struct sweep *sweep);
+/* Slots that all sweeps of the user may still take. */
+uint32_t user_slots_left(const struct engine *engine, const struct user *user);
+/* Whether the user exceeds the slot limit, as can happen when attempts reappear. */
+bool user_is_above(const struct engine *engine, const struct user *user);
+/* Slots that the sweep may still take, within its user's limit and run.parallel. */
+uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep);
+
 /* ---- sched.c: assigns trials to agents. */
 
 /* Assigns queued trials to agents with free capacity, fairly between sweeps, and
@@ -358,26 +381,6 @@ void engine_send_assign(struct attempt *attempt, struct effects *effects);
 /* Resends that file to the attempt's agent before its next attempt of the sweep,
  * because the project information sent with it may be out of date. */
 void engine_forget_sent(const struct attempt *attempt);
-/* Trials that may still be created under the sweep's budget now. */
-uint64_t sweep_wants(const struct engine *engine, const struct sweep *sweep);
-/* Its sampler has no more points, or is never asked. */
-bool sweep_is_exhausted(const struct sweep *sweep);
-/* The number of points that the user listed and that have not become trials yet. */
-uint32_t sweep_enqueued_left(const struct sweep *sweep);
-/* Trials that `budget.trials` still allows to be created; UINT64_MAX: it is not set. */
-uint64_t sweep_budget_left(const struct sweep *sweep);
-/* Whether it is running, and held by a command that is not shutting down. */
-bool sweep_is_running(const struct sweep *sweep);
-/* Whether the sweep's state and budget allow new attempts, regardless of agents. */
-bool sweep_may_run(const struct engine *engine, const struct sweep *sweep);
-/* Whether fewer than run.parallel attempts hold a slot. */
-bool sweep_below_parallel(const struct sweep *sweep);
-/* Slots that all sweeps of the user may still take. */
-uint32_t user_slots_left(const struct engine *engine, const struct user *user);
-/* Whether the user exceeds the slot limit, as can happen when attempts reappear. */
-bool user_is_above(const struct engine *engine, const struct user *user);
-/* Slots that the sweep may still take, within its user's limit and run.parallel. */
-uint64_t sweep_slots_left(const struct engine *engine, const struct sweep *sweep);
 /* Whether a queued trial may start; false only after the budget was lowered. */
 bool trial_is_in_budget(const struct trial *trial);
 /* The agent that has the trial's checkpoint; NULL: none, or every agent sees it. */

@@ -386,6 +386,12 @@ print_names(const struct sweep *sweep, const char *wanted, struct strbuf *out)
     }
 }
 
+static bool is_first_try(const struct trial *trial)
+{
+    const uint32_t *counts = trial->sweep->counts;
+    return trial->of == NULL && counts[TRIAL_FINISHED] + counts[TRIAL_PRUNED] == 0;
+}
+
 /* A result never came and no trial before produced it: most likely its name is wrong,
  * so stop before more is spent. */
 static void pause_without_result(struct engine *engine,
@@ -550,11 +556,9 @@ static void end_attempt(struct engine *engine,
     keep_decide(engine, trial, effects);
     engine_run_over(engine, trial, retried, effects);
 
-    bool first_try =
-        trial->of == NULL
-        && sweep->counts[TRIAL_FINISHED] + sweep->counts[TRIAL_PRUNED] == 0;
-    if (missing != NULL && isfinite(value) && first_try && sweep->state == SWEEP_RUNNING
-        && !ended.gpu_out_of_memory && !may_be_the_nodes_fault(engine, trial)) {
+    if (missing != NULL && isfinite(value) && is_first_try(trial)
+        && sweep->state == SWEEP_RUNNING && !ended.gpu_out_of_memory
+        && !may_be_the_nodes_fault(engine, trial)) {
         pause_without_result(engine, sweep, trial->number, missing, effects);
     }
     if (unprepared && sweep->state == SWEEP_RUNNING) {
