@@ -63,7 +63,7 @@ static void add_cause(const json_t *event, struct strbuf *out)
 /* "budget    " */
 static void add_label(const char *label, struct strbuf *out)
 {
-    strbuf_addf(out, "%-*s", LABEL_WIDTH, label);
+    strbuf_addf(out, "%-*s ", LABEL_WIDTH - 1, label);
 }
 
 static void add_reasons(const json_t *now, struct strbuf *out)

@@ -150,6 +150,9 @@ static void print_counts(const json_t *response, struct strbuf *out)
     if (json_int(response, "excluded") > 0) {
         strbuf_addf(out, "; %lld excluded", json_int(response, "excluded"));
     }
+    if (json_int(response, "copies") > 0) {
+        strbuf_addf(out, "; %lld are copies", json_int(response, "copies"));
+    }
     if (missing > 0) {
         strbuf_addf(out, "; %d without a value", missing);
     }

@@ -89,11 +89,11 @@ mutate_value(const struct sweep_spec *spec, size_t i, double value, struct rng *
     return moved != value ? moved : draw_value(spec->space, i, rng); /* it is 0 */
 }
 
-void population_mutate(const struct sweep_spec *spec, uint32_t trial, double *x)
+void population_mutate(const struct sweep_spec *spec, uint64_t stream, double *x)
 {
     const struct space *space = spec->space;
     AUTO_FREE double *mutated = mem_alloc_array(space->len, sizeof *mutated);
-    struct rng rng = rng_stream(spec->seed, trial, STR_LIT(""), RNG_SUGGEST);
+    struct rng rng = rng_stream(spec->seed, stream, STR_LIT(""), RNG_SUGGEST);
     for (int tries = 0; tries < MUTATION_TRIES; tries++) {
         for (size_t i = 0; i < space->len; i++) {
             /* The mutation may make an inactive parameter active. */

@@ -42,8 +42,8 @@ struct population {
 int64_t population_next_rung(const struct population *population, int64_t after);
 /* Members that a population of this size replaces at a rung. */
 uint32_t population_quarter(uint32_t size);
-/* Changes the source's point `x` into that of the copy with this number. */
-void population_mutate(const struct sweep_spec *spec, uint32_t trial, double *x);
+/* Changes a source's point `x` into a copy's, with this stream of random numbers. */
+void population_mutate(const struct sweep_spec *spec, uint64_t stream, double *x);
 
 /* ---- spec_population.c */
 

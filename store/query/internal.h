@@ -39,6 +39,7 @@ struct outcome_source {
 struct outcomes {
     struct trials trials; /* borrows from the columns, and from the arrays below */
     char *metric;
+    size_t copies; /* in a population, which have no value here */
     /* private: */
     double *values;
     struct extrapolation *stopped;

@@ -26,7 +26,7 @@ static bool has_outcome(const struct columns *columns, size_t row)
 /* Whether the values in the columns are all that analyses need. */
 static bool is_plain(const struct outcome_source *source, const struct columns *columns)
 {
-    return outcomes_objectives(source) == 1
+    return outcomes_objectives(source) == 1 && !has_population(source->subject)
            && memchr(columns->states, TRIAL_PRUNED, columns->rows) == NULL;
 }
 
@@ -220,6 +220,7 @@ bool outcomes_read(const struct outcome_source *source,
     clear_copies(subject, columns, own);
     for (size_t i = 0; i < columns->rows; i++) {
         out->values[i] = own[i] ? out->values[i] : (double)NAN;
+        out->copies += rows[i] && !own[i] && columns->states[i] != COLUMNS_EXCLUDED;
     }
     add_forecasts(source, objective, objective_reads(&about), own, out);
     return db_ok(&subject->reader->db);

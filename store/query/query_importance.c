@@ -200,11 +200,15 @@ importance_json(const struct outcome_source *source, size_t objective, bool fast
     }
     put_stopped(result, trials, found.counted.rows, found.counted.len);
     size_t excluded = count_excluded(source->columns);
+    size_t left_out = excluded + outcomes.copies;
     size_t others =
-        found.counted.unfinished > excluded ? found.counted.unfinished - excluded : 0;
+        found.counted.unfinished > left_out ? found.counted.unfinished - left_out : 0;
     json_put_i64(result, "unfinished", (int64_t)others);
     if (excluded > 0) {
         json_put_i64(result, "excluded", (int64_t)excluded);
+    }
+    if (outcomes.copies > 0) {
+        json_put_i64(result, "copies", (int64_t)outcomes.copies);
     }
     json_put_i64(result, "diverged", (int64_t)found.counted.diverged);
     if (!fast && found.rest > 0) {

@@ -13,6 +13,7 @@
 
 #include "base/minmax.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/trials/population.h"
 
 /* The steps of the objective before the live attempt. */
 struct earlier_steps {
@@ -177,9 +178,11 @@ void continuation_see_end(struct engine *engine,
     }
     struct earlier_steps earlier = earlier_steps_of(joined);
     const struct joined_part *own = &joined->parts.ptr[joined->parts.len - 1];
+    /* A copy that goes back to its source's files has resumed. */
+    int64_t start = trial_source_of(trial) != NULL ? 1 : earlier.first;
     if (attempt->may_continue) {
         amend_start(engine, attempt, earlier.any, NULL, effects);
-    } else if (own->any && own->first_step <= earlier.first
+    } else if (own->any && own->first_step <= start
                && own->second_step <= earlier.second && own->top_step > own->first_step
                && ended->end != END_LOST && ended->end != END_CANCELLED
                && !ended->steps_counted && !joined->steps_counted) {

@@ -197,13 +197,12 @@ static void check_overshoot(struct engine *engine,
     /* A restart of the coordinator may have delayed the request. */
     if (attempt->pause_step > 0 && attempt->stop == STOP_PRUNED && attempt->since.ns > 0
         && step - attempt->stop_step >= attempt->revision->spec->population->every) {
-        warn(
-            engine, attempt, TAG_POPULATION_PACE,
-            mem_printf("trial %u was to wait at step %lld, but ran on to step %lld, so "
-                       "members are ranked at different steps; raise stop.every, or "
-                       "let the program exit after step $WINNOW_STOP_STEP",
-                       trial->number, (long long)attempt->stop_step, (long long)step),
-            effects);
+        warn(engine, attempt, TAG_POPULATION_PACE,
+             mem_printf("trial %u was to wait at step %lld, but ran on to step %lld, "
+                        "so it is ranked and copied at that step; raise stop.every, or "
+                        "let the program exit after step $WINNOW_STOP_STEP",
+                        trial->number, (long long)attempt->stop_step, (long long)step),
+             effects);
     }
 }
 

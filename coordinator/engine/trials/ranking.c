@@ -13,6 +13,9 @@
 #include "coordinator/engine/trials/trials.h"
 #include "core/spec/space_map.h"
 
+/* A small space may have too few values for all copies to differ. */
+#define TWIN_TRIES 20
+
 /* HUGE_VAL: it must not continue. */
 static double loss_of(const struct trial *trial)
 {
@@ -51,14 +54,32 @@ static const struct schedule_entry *next_entry(const struct trial *trial)
                                                 : NULL;
 }
 
+/* Two such copies have the same seed too, so one would repeat the other's work. */
+static bool has_twin(const struct trial *source, uint32_t number, const double *x)
+{
+    const struct sweep *sweep = source->sweep;
+    bool found = false;
+    for (size_t i = sweep->stopping.first_copy; i < number && !found; i++) {
+        const struct trial *copy = sweep->trials.ptr[i];
+        found = trial_source_of(copy) == source
+                && memcmp(copy->x, x, sweep->spec->space->len * sizeof *x) == 0;
+    }
+    return found;
+}
+
 void population_copy_point(const struct trial *source, uint32_t number, double *x)
 {
     const struct sweep_spec *spec = source->sweep->spec;
     const struct schedule_entry *entry = next_entry(source);
     if (entry != NULL) {
         memcpy(x, entry->x, spec->space->len * sizeof *x);
-    } else if (map_point(source, x)) {
-        population_mutate(spec, number, x);
+        return;
+    }
+    for (uint64_t tries = 0; tries < TWIN_TRIES && map_point(source, x); tries++) {
+        population_mutate(spec, tries << 32 | number, x);
+        if (!has_twin(source, number, x)) {
+            return;
+        }
     }
 }
 

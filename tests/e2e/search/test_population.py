@@ -32,6 +32,7 @@ while len(rates) < stop:
             file.write(json.dumps(rates).ljust(2 << 20 if "large" in mode else 0))
         os.rename(path + ".tmp", path)
     score = sum(1 - abs(math.log10(r) + 1 + i / 4) for i, r in enumerate(rates))
+    score = math.nan if "picky" in mode and rate < 0.01 else score
     print(f"epoch={len(rates)} " * ("counts" not in mode) + f"score={score} lr={rate / len(rates)}",
           flush=True)
 time.sleep(600 if "waits" in mode and stop < 8 else 0)
@@ -89,7 +90,8 @@ def one_slot_trains_each_step_once(lab):
         equal("last.ckpt" in stored or "winnow-files" in stored, trial["state"] == "finished")
     equal(glob.glob(lab.home + "/checkpoints/*/*"), [])
     assert "created as a copy of trial" in lab.winnow("explain", "s/4").out
-    assert "based on 4 of 7 trials" in said(lab.winnow("importance", "s"))
+    counts = said(lab.winnow("importance", "s"))
+    assert "4 of 7 trials" in counts and "3 are copies" in counts and "finish" not in counts, counts
     lab.fails("confirm", "s", *LOCAL, status=1, says="follows that schedule")
     assert "the metrics are identical" in lab.winnow("reproduce", "s/best", *LOCAL).out
     again = f"s-{best['number']}-again"
@@ -163,6 +165,14 @@ def survives_losses_without_shared_files(lab):
     equal(lab.json("best", f"s-{best['number']}-again")["value"], best["value"])
 
 
+def copies_of_one_member_differ(lab):
+    file = write(lab, "picky", more="enqueue: [{lr: 0.05}, {lr: 0.001}, {lr: 0.002}]\n")
+    lab.winnow("run", file, "--set", "stop.population=3", "--set", "stop.max=4",
+               "--set", "stop.resample=0", "--set", "search.seed=1", *LOCAL)
+    equal(sorted(round(trial["params"]["lr"], 6) for trial in lab.json("trials", "s")
+                 if trial["state"] == "finished"), [0.04, 0.05, 0.06])
+
+
 def warns_of_a_restored_rate_and_slow_restarts(lab):
     file = write(lab, "restores slow")
     lab.write("p/s.yaml", lab.read("p/s.yaml").replace("max: 8", "max: 4"))
@@ -177,5 +187,5 @@ def warns_of_a_program_that_does_not_save(lab):
 
 main(one_slot_trains_each_step_once, a_signal_pauses_a_program_without_steps,
      an_output_directory_is_copied, a_stopped_population_continues,
-     survives_losses_without_shared_files, warns_of_a_restored_rate_and_slow_restarts,
-     warns_of_a_program_that_does_not_save)
+     survives_losses_without_shared_files, copies_of_one_member_differ,
+     warns_of_a_restored_rate_and_slow_restarts, warns_of_a_program_that_does_not_save)
