@@ -206,6 +206,23 @@ static void check_overshoot(struct engine *engine,
     }
 }
 
+static void check_unit(struct engine *engine,
+                       const struct attempt *attempt,
+                       struct effects *effects)
+{
+    const struct trial *trial = attempt->trial;
+    if (attempt->pause_step > 0 && trial->sweep->stopping.ranked_step == 0
+        && attempt->stop == STOP_PRUNED
+        && attempt->stop_step > attempt->revision->spec->population->max) {
+        warn(engine, attempt, TAG_POPULATION_PACE,
+             mem_printf("trial %u went straight to step %lld, beyond stop.max, so it "
+                        "ends without a ranking; 'every' and 'max' count the steps "
+                        "that the program reports, which may be batches",
+                        trial->number, (long long)attempt->stop_step),
+             effects);
+    }
+}
+
 /* ---- the end of an attempt ---- */
 
 struct member_report member_last_report(const struct trial *trial)
@@ -248,6 +265,7 @@ void population_see_end(struct engine *engine,
         return;
     }
     struct member_report last = member_last_report(trial);
+    check_unit(engine, attempt, effects);
     check_overshoot(engine, attempt, last.step, effects);
     if (last.step > population->max) {
         ended->end = END_EXITED;

@@ -1,10 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
 // Lineage in a browser: the live workflow graph, and the links from a model to its data and back.
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { before, test } from "node:test";
-import { assertAccessible, HOSTILE, logRun, open, page, setUp, track } from "./harness.mjs";
+import { assertAccessible, directory, HOSTILE, logRun, open, page, setUp, track, winnow }
+  from "./harness.mjs";
 
-before(setUp);
+const TRAIN = `step=$(cat last.ckpt 2>/dev/null || echo 0)
+while [ $step -lt $WINNOW_STOP_STEP ]; do
+  step=$((step + 1)); echo $step > last.ckpt; echo step=$step loss=$1
+done
+`;
+const POPULATION = `sweep: 1
+name: pbt
+command: sh train.sh {lr}
+objective: {metric: loss}
+space: {lr: {float: [0.1, 1]}}
+enqueue: [{lr: 0.5}]
+stop: {pruner: pbt, population: 1, every: 2, max: 4, schedule: [{step: 2, params: {lr: 0.25}}]}
+run: {checkpoint: auto}
+`;
+
+before(async () => {
+  writeFileSync(join(directory, "train.sh"), TRAIN);
+  writeFileSync(join(directory, "pbt.yaml"), POPULATION);
+  winnow("run", "-q", "--http", "none", "pbt.yaml");
+  await setUp();
+});
+
+test("a copy in a population shows its ancestors", async () => {
+  await open(`runs/${JSON.parse(winnow("show", "pbt/1", "-o", "json")).run_id}`);
+  const rows = page.getByLabel("schedule", { exact: true }).locator("tbody tr");
+  await rows.first().waitFor();
+  assert.deepEqual(await rows.allInnerTexts(), ["trial 0\t1\t0.5", "trial 1\t3\t0.25"]);
+  await page.locator(".curve canvas").first().waitFor();
+  await assertAccessible();
+});
 
 test("from a workflow to its model, to the data and back", async () => {
   const fit = await logRun({ name: "fit" });

@@ -25,7 +25,8 @@ export function Schedule({ run, members, live }:
             <tr key={run_id}>
               <th scope="row"><a href={linkTo(["runs", run_id])}>trial {trial}</a></th>
               <td class="number">{first_step}</td>
-              {names.map((name) => <td key={name} class="number"><Value value={params[name]} /></td>)}
+              {names.map((name) =>
+                <td key={name} class="number"><Value value={params[name]} /></td>)}
             </tr>
           ))}</tbody>
         </table></Scroll>
