@@ -121,12 +121,7 @@ enum err_code plan_simulate(const struct opts *opts,
                      .space = spec->space },
     };
     AUTO_JSON json_t *rows = json_array();
-    enum err_code code =
-        spec->population != NULL
-            ? err_set(err, ERR_USAGE,
-                      "plan: recorded curves cannot simulate the pruner 'pbt', because "
-                      "its trials change their parameters")
-            : read_contest(&contest, opts, err);
+    enum err_code code = read_contest(&contest, opts, err);
     if (code == ERR_OK) {
         contest_run(&contest, rows);
         print(&contest, rows, format, out);

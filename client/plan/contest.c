@@ -52,13 +52,13 @@ static enum err_code add_rule(struct contest *contest, struct str rule, struct e
     return code;
 }
 
-/* Adds every pruner that needs no child pruner, with its defaults. */
+/* Adds every pruner that can be simulated without options. */
 static enum err_code add_all(struct contest *contest, struct err *err)
 {
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < pruner_registry_all.len && code == ERR_OK; i++) {
         const struct pruner_ops *ops = pruner_registry_all.ops[i];
-        if (ops->children_min == 0) {
+        if (ops->children_min == 0 && !ops->trains_population) {
             code = add_rule(contest, str_from(ops->name), err);
         }
     }
@@ -85,6 +85,13 @@ contest_add_rules(struct contest *contest, const char *list, struct err *err)
             code = add_all(contest, err);
         } else if (part.len > 0) {
             code = add_rule(contest, part, err);
+        }
+    }
+    for (size_t i = 0; i < contest->rules.len && code == ERR_OK; i++) {
+        if (contest->rules.ptr[i].rules->rules[0].ops->trains_population) {
+            code = err_set(err, ERR_USAGE,
+                           "plan: recorded curves cannot simulate the pruner 'pbt', "
+                           "because its trials change their parameters");
         }
     }
     return code;

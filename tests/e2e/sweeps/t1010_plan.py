@@ -206,6 +206,9 @@ def simulated_sweep(lab):
     assert by_rule["asha"]["steps_percent"] < 90, rows
     equal(by_rule["asha"]["best"], 4.9)
     lab.fails("plan", path, "--from", "nothing", says="nothing")
+    assert "median" in lab.winnow("plan", path, "--from", "g", "--seeds", "1").out
+    lab.fails("plan", path, "--from", "g", "--rules", "pbt, population: 1, every: 2, max: 9",
+              says="cannot simulate")
 
 
 def simulated_errors(lab):
