@@ -52,6 +52,10 @@ static inline void vec_shift(void *ptr, size_t at, size_t len, size_t item_size)
 /* Removes item `at`, order kept. */
 #define vec_remove_at(v, at)                                                           \
     (vec_shift((v)->ptr, (at), (v)->len, sizeof *(v)->ptr), (void)(v)->len--)
+/* For a shallow copy: gives it an array of its own. */
+#define vec_unshare(v)                                                                 \
+    ((v)->cap = (v)->len,                                                              \
+     (void)((v)->ptr = mem_dup((v)->ptr, (v)->len * sizeof *(v)->ptr)))
 /* Empty, memory kept. */
 #define vec_reset(v) ((void)((v)->len = 0))
 /* Frees the array, not what its items own. */

@@ -174,7 +174,8 @@ const struct verb cli_drain = {
     .says = { { OPT_UNDO, "assign trials to the agent again" } },
     .summary = "Stop assigning trials to an agent, for example for maintenance",
     .text = "Running trials are allowed to finish. The agent stays drained across restarts,\n"
-            "until you use --undo. AGENT is a name from `winnow agents`, or a prefix of one.\n",
+            "until you use --undo. AGENT is a name from `winnow agents`, a prefix of one, or a\n"
+            "host: then all its agents are drained, and pools start no new jobs there.\n",
     .example = "  winnow drain node7\n"
                "  winnow drain node7 --undo\n",
 };

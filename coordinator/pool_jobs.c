@@ -118,7 +118,7 @@ static json_t *pool_json(const struct coordinator *c,
     if (pool->spec->max_waiting > 0) {
         json_put_i64(object, "max_waiting", pool->spec->max_waiting);
     }
-    json_put_optional(object, "limit", pool->limit);
+    json_put_optional(object, "limit", pool_submit_limit(pool));
     json_put(object, "serves", served_sweeps(c, scope, pool));
     json_put_optional(object, "poll_error", pool->poll_error);
     return object;

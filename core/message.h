@@ -19,6 +19,7 @@ struct held_attempt {
     struct attempt_key key;
     bool started;
     bool ended;
+    bool is_intact;    /* it runs undisturbed, or has ended with a result */
     uint64_t next_seq; /* number that its next entry will get */
     uint64_t boot;     /* under which it ran */
 };

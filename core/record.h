@@ -359,13 +359,17 @@ struct rec_prior {
 /* An agent came back with an attempt of it. */
 struct rec_adopted {
     bool began; /* it was prefetched, and has a slot of its own from now on */
+    /* It had ended as lost. The trial's later attempts are withdrawn from its history.
+     */
+    bool was_lost;
 };
 
 /* How an agent is used from now on. */
 struct rec_agent_state {
     uint32_t agent;
     bool aside;   /* everything fails there: no more work for a while, engine_aside.c */
-    bool drained; /* a user says that it gets nothing new, engine_drain.c */
+    bool drained; /* a user says that it gets nothing new, engine_drain.c … */
+    bool drains_host; /* … and that pools are to avoid its host */
 };
 
 struct rec_trial_state {
@@ -525,6 +529,11 @@ static inline bool record_replaces_member(const struct record *record)
 {
     return record->kind == REC_POPULATION
            && record->as.population.event == POPULATION_REPLACED;
+}
+
+static inline bool record_revives_attempt(const struct record *record)
+{
+    return record->kind == REC_ADOPTED && record->as.adopted.was_lost;
 }
 
 /* Copies `record` and everything it points to into one new heap object. */

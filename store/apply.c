@@ -252,8 +252,21 @@ static void apply_event(struct store *store, const struct record *record)
     }
 }
 
+static void write_gathered(struct store *store)
+{
+    runs_write(store);
+    metrics_write(store);
+    joined_write(store);
+    runs_write_judged(store);
+    batch_reset(&store->batch);
+}
+
 static void apply_record(struct store *store, const struct record *record)
 {
+    if (record_revives_attempt(record)) {
+        write_gathered(store);
+        runs_revive(store, record);
+    }
     runs_note(&store->batch, record);
     switch (record->kind) {
     case REC_POINTS:
@@ -345,10 +358,7 @@ apply_all(struct store *store, const struct store_batch *batch, struct err *err)
             sweep_experiments_read(db, record->key.sweep, batch->created);
         }
     }
-    runs_write(store);
-    metrics_write(store);
-    joined_write(store);
-    runs_write_judged(store);
+    write_gathered(store);
     track_write(store, batch->ops, batch->ops_len);
     logs_clean(store);
     removal_write(store, batch->removal);

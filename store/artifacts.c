@@ -259,7 +259,7 @@ find_replaced(struct db *db, const struct record *record, struct artifact_paths 
         if (!artifact_rule_covers(record->as.artifacts_dropped.path, path)) {
             continue;
         }
-        if (col_i64(row, 3) < record->key.attempt) {
+        if (col_i64(row, 3) != record->key.attempt) {
             vec_push(&paths->items, mem_strdup(path));
         } else {
             has_newer = true;

@@ -430,11 +430,13 @@ static void agent_state(struct codec *c, struct rec_agent_state *r)
     COLUMN(AGENT, r->agent);
     COLUMN(STATE, r->aside);
     FLAG(DRAIN, r->drained);
+    FLAG(EXCLUDE_AGENT, r->drains_host);
 }
 
 static void adopted(struct codec *c, struct rec_adopted *r)
 {
     FLAG(BEGAN, r->began);
+    FLAG(RESUMED, r->was_lost);
 }
 
 static void taken(struct codec *c, struct rec_taken *r)

@@ -454,6 +454,21 @@ static void write_run(struct store *store, const struct run_change *run)
     }
 }
 
+void runs_revive(struct store *store, const struct record *record)
+{
+    static const enum sql_id steps[] = {
+        SQL_REVIVE_ATTEMPT,  SQL_REVIVE_RUN,           SQL_WITHDRAW_ATTEMPTS,
+        SQL_WITHDRAW_POINTS, SQL_WITHDRAW_KEEP_LOGGED, SQL_WITHDRAW_CHILDREN
+    };
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        struct stmt *stmt = stmt_of(&store->db, steps[i], record->run_key);
+        bind_i64(stmt, record->key.attempt);
+        stmt_do(stmt);
+    }
+    stmt_do(stmt_of(&store->db, SQL_LATEST_DELETE, record->run_key));
+    runs_change(&store->batch, record->run_key)->rejoin = true;
+}
+
 void runs_write(struct store *store)
 {
     for (size_t i = 0; i < store->batch.runs.len && db_ok(&store->db); i++) {

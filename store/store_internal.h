@@ -300,6 +300,8 @@ struct run_change *runs_change(struct batch *batch, uint64_t run);
 void runs_note(struct batch *batch, const struct record *record);
 /* Trials of the sweep that were pruned and might have gone on never will. */
 void runs_end_standby(struct store *store, uint32_t sweep);
+/* For record_revives_attempt, once all earlier records of the batch are written. */
+void runs_revive(struct store *store, const struct record *record);
 /* Writes the runs and attempts of the batch. */
 void runs_write(struct store *store);
 /* A trial whose point ran several times shows as its latest metrics what it was judged

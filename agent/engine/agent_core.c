@@ -116,6 +116,12 @@ static void all_unsent(struct agent_core *core)
     blobs_unsent(core);
 }
 
+static bool is_intact(const struct attempt *attempt)
+{
+    bool runs = attempt->state == ATTEMPT_RUNNING && attempt->over_at == NEVER;
+    return !attempt->superseded && (runs || attempt->has_result);
+}
+
 static void hello_say(struct agent_core *core)
 {
     core->session = SESSION_GREETING;
@@ -134,6 +140,7 @@ static void hello_say(struct agent_core *core)
         held[len++] = (struct held_attempt){ .key = attempt->key,
                                              .started = attempt->launched,
                                              .ended = attempt->state == ATTEMPT_ENDED,
+                                             .is_intact = is_intact(attempt),
                                              .next_seq = attempt->next_seq,
                                              .boot = attempt->boot };
     }

@@ -145,6 +145,7 @@ struct attempt {
 
     bool launched;         /* START was asked for */
     bool started;          /* its program was executed */
+    bool has_result;       /* it has exited with status 0, or was pruned */
     bool forgotten;        /* reports nothing any more; waits for its end */
     bool superseded;       /* the coordinator has given it up, and its place away */
     uint64_t memory_bytes; /* it asked for; 0: nothing was said */

@@ -209,6 +209,8 @@ void attempt_close(struct agent_core *core,
         core_effect(core, AGENT_FX_LEAVE)->serial = attempt->serial;
     }
     attempt_move(core, attempt, ATTEMPT_ENDED);
+    attempt->has_result =
+        ending->ended.end == END_EXITED || ending->ended.end == END_PRUNED;
     attempt->limit_at = NEVER;
     attempt->kill_at = NEVER;
     attempt->start_at = NEVER;

@@ -26,7 +26,7 @@ static void check_attempt(const struct engine *engine, const struct attempt *att
 {
     const struct trial *trial = attempt->trial;
     ASSERT(trial->live == attempt);
-    ASSERT(attempt->number == trial->attempts);
+    ASSERT(attempt->number == trial->newest);
     ASSERT(attempt->revision->number >= trial->revision->number);
     ASSERT(attempt->boot <= attempt->agent->boot);
     ASSERT(list_node_is_linked(&attempt->agent_node));

@@ -23,6 +23,7 @@
 struct agent;
 struct agent_index;
 struct cells;
+struct lost_attempt;
 struct member;
 struct sweep;
 struct taken;
@@ -78,6 +79,7 @@ struct attempt {
     bool follows_failure; /* its agent was failing when it was assigned */
     bool fresh;           /* starts with an empty checkpoint directory */
     bool may_continue;    /* its steps will show if it continues the trial's curve */
+    bool was_silent;      /* … but none came before its end */
     bool discards_resume; /* it started over, although the last attempt had saved */
     bool is_first_with_files; /* earlier ones ran without `run.checkpoint` */
     enum stop_reason stop;    /* asked to stop, and why */
@@ -249,7 +251,8 @@ struct trial {
     struct runs *runs; /* NULL: none were wanted yet */
     const struct revision *revision; /* whose space x is a point of */
     uint32_t number;
-    uint32_t attempts; /* given out so far; the newest one's number */
+    uint32_t attempts; /* given out so far */
+    uint32_t newest;   /* the last of them that was not withdrawn (returns.c) */
     uint32_t agent;    /* key of the agent that got the newest attempt */
     uint32_t outside;  /* the newest space does not allow its point: since which
                           revision; 0: it does */
@@ -294,6 +297,7 @@ struct trial {
     struct member *member;       /* see population.h; may be NULL */
     struct taken *taken;         /* see apply_taken.c; NULL: nothing */
     struct attempt *live;        /* NULL: none */
+    struct lost_attempt *lost;   /* the last one that may return; NULL: none */
     place_list failed_on;        /* in order, so the first is a node */
     struct curve *curve;         /* of stop.metric; NULL: none needed or reported */
     bool curve_old;              /* the newest attempt has not reported yet */
@@ -527,6 +531,7 @@ struct sweep {
     struct slot_share own_share;
     struct slot_share *share; /* its own, or that of its matrix */
     bool waits;               /* for a slot */
+    bool is_prefetcher;       /* it is in engine.prefetchers */
     uint32_t promised;        /* sched.c: slots kept for points that its sampler is to
                                  find, in this step */
 };
@@ -559,11 +564,13 @@ struct agent {
     bool proven;     /* its process has run something well */
     bool quarantined;       /* gets nothing that others can run */
     char *quarantine_cause; /* why it is quarantined; NULL: no cause */
-    bool drained;           /* by a user: gets nothing more */
+    bool drained;           /* by a user: gets nothing more … */
+    bool drains_host;       /* … and pools avoid its host */
     uint32_t unprepared;    /* sweeps that have it in sweep.unprepared */
     /* not recorded: */
     uint64_t peer;                      /* its connection; 0: none */
     bool expected;                      /* lease is running */
+    bool has_had_grace;                 /* returns.c: since its last hello */
     bool leaving;                       /* it is shutting down: gets nothing more */
     bool has_left;                      /* it said goodbye, with its saves sent */
     bool confined;                      /* see struct msg_hello */
@@ -709,9 +716,11 @@ struct engine {
     uint32_t worker;       /* key of the last refreshed sweep that is working */
     VEC(uint32_t) blocked; /* keys of those that are so */
     VEC(struct promise) promises; /* sched.c: made in this step */
-    uint32_t prefetch_sweep;      /* sched.c: VISIT_PREFETCH is about this sweep … */
+    VEC(uint32_t) prefetchers;    /* keys of sweeps that may have prefetched attempts */
+    uint32_t prefetch_sweep; /* prefetch.c: VISIT_PREFETCH is about this sweep … */
     struct resources prefetch_needs; /* … and attempts with these needs */
     VEC(struct agent *) late;        /* job_time.c */
+    struct mono next_grace;          /* returns.c: agents get no more before then */
     /* moves.c: */
     struct mono review_at;  /* of the watched nodes */
     uint32_t moves_waiting; /* of all sweeps */

@@ -224,7 +224,7 @@ struct ev_hold {
 };
 
 struct ev_drain {
-    const char *agent; /* its id, or how that begins */
+    const char *agent; /* its id, its host, or how its id begins */
     bool undo;         /* it gets work again */
     const char *cause; /* "by user", for the record */
 };

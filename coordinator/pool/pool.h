@@ -93,7 +93,6 @@ struct pool_job {
     struct mono returned_at; /* when an agent last connected to deliver something */
     struct mono reached_at;  /* by the last poll that did */
     bool delivers;           /* it was submitted for what an ended job has left */
-    bool has_had_grace;      /* see pool_job_gets_grace */
     bool awaited;       /* set by the caller: its silent agent still has its trials */
     bool unreachable;   /* `look` cannot reach its host */
     bool outage_warned; /* set by the caller, until its agent is back */
@@ -120,6 +119,8 @@ struct pool {
     bool is_unattended;     /* … nobody is there to restart it after it has stopped */
     bool trials_wait;       /* … some wait for the agent that has their checkpoints */
     uint64_t group;         /* … it serves the needs of this group */
+    bool avoids_drained;    /* its last `ask` excluded hosts that a user has drained */
+    bool lacked_hosts;      /* its `limit` came from those, or from unreachable ones */
     bool busy;              /* a call is out … */
     bool proven;            /* one of its agents came */
     bool refused;           /* the last failure was an error of `ask` */
@@ -237,16 +238,14 @@ void pools_handle_response(struct pools *pools,
  * responding. */
 bool pool_job_is_lost(const struct pool_job *job, struct mono now);
 
-bool pool_has_unreachable_job(const struct pool *pool);
+/* NULL: the pool is not at one, or only waits for its hosts. */
+const char *pool_submit_limit(const struct pool *pool);
 
 /* Those that count towards max_jobs. */
 size_t pool_live_jobs(const struct pool *pool, struct mono now);
 
 /* ---- pool_agents.c ---- */
 
-/* Whether the job's trials are to wait a little longer for it, now that the first of
- * the pool's agents has come after an outage. True only once for each loss. */
-bool pool_job_gets_grace(struct pool_job *job, struct mono now);
 /* Whether an agent that may hold results is about to connect. */
 bool pool_awaits_agent(const struct pool *pool, struct mono now);
 /* Whether one has lost its connection, and may well return. */
@@ -294,6 +293,8 @@ bool pool_excludes(const struct pool *pool, const char *node);
 bool pool_can_exclude(const struct pool *pool, const char *node);
 /* Whether a job has yet to start, perhaps on another node. */
 bool pool_has_pending_job(const struct pool *pool);
+/* Has the next job avoid that node too, whose name is borrowed. */
+void pool_avoid_drained(struct pool *pool, const char *node);
 /* Whether a call or a cancellation may be delaying its next job. */
 bool pool_is_making_room(const struct pool *pool);
 

@@ -10,14 +10,6 @@ static bool is_disconnected(const struct pool_job *job)
     return job->state == JOB_RUNS && job->spoke && !job->connected;
 }
 
-bool pool_job_gets_grace(struct pool_job *job, struct mono now)
-{
-    bool gets = is_disconnected(job) && !job->leaving && !job->has_had_grace
-                && mono_diff_ms(now, job->silent_since) < POOL_REPLACE_MS;
-    job->has_had_grace |= gets;
-    return gets;
-}
-
 /* Elsewhere, an agent that is gone has left its results in a shared directory. */
 static bool keeps_results(const struct pool *pool)
 {
@@ -67,7 +59,6 @@ void pool_job_seen(
     if (connected && !job->connected && (job->spoke || job->delivers)) {
         job->returned_at = now;
     }
-    job->has_had_grace &= !connected;
     job->started = job->started || connected;
     if (busy && !job->worked) {
         pool->fails = 0;

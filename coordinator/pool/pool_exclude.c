@@ -27,6 +27,15 @@ bool pool_can_exclude(const struct pool *pool, const char *node)
            && !pool_excludes(pool, node);
 }
 
+void pool_avoid_drained(struct pool *pool, const char *node)
+{
+    if (is_node_name(node)
+        && !text_is_one_of(node, pool->suspected.ptr, pool->suspected.len)) {
+        vec_push(&pool->suspected, node);
+        pool->avoids_drained = true;
+    }
+}
+
 bool pool_has_pending_job(const struct pool *pool)
 {
     for (size_t i = 0; i < pool->jobs.len; i++) {

@@ -32,6 +32,15 @@ static void fail(struct pool *pool, bool refused, struct mono now)
     pool->not_before = mono_add_ms(now, POOL_BACKOFF_MS << doublings);
 }
 
+static bool has_unreachable_job(const struct pool *pool)
+{
+    bool found = false;
+    for (size_t i = 0; i < pool->jobs.len; i++) {
+        found = found || pool->jobs.ptr[i]->unreachable;
+    }
+    return found;
+}
+
 /* Not a failure: the pool tries again for as long as trials wait. */
 static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
 {
@@ -42,6 +51,7 @@ static void wait_at_limit(struct pool *pool, const char *text, struct mono now)
     pool->not_before = mono_add_ms(now, pool->limit_ms);
     mem_free(pool->limit);
     pool->limit = mem_strdup(text);
+    pool->lacked_hosts = pool->avoids_drained || has_unreachable_job(pool);
     /* Steps are meant to fill their allocation. */
     pool->limit_warned = pool->limit_warned || (pool->features & POOL_RUNS_STEPS) != 0;
 }
@@ -282,13 +292,9 @@ static void on_look_response(struct pool *pool,
 
 /* ---- ask and back ---- */
 
-bool pool_has_unreachable_job(const struct pool *pool)
+const char *pool_submit_limit(const struct pool *pool)
 {
-    bool found = false;
-    for (size_t i = 0; i < pool->jobs.len; i++) {
-        found = found || pool->jobs.ptr[i]->unreachable;
-    }
-    return found;
+    return pool->lacked_hosts ? NULL : pool->limit;
 }
 
 /* A refused job may exist anyway, if the controller was slow to respond. The next polls
@@ -318,7 +324,7 @@ static void on_ask_response(struct pool *pool,
     if (job->started_during_call) {
         return;
     }
-    if (pool_has_unreachable_job(pool)) { /* an outage must not stop the pool */
+    if (has_unreachable_job(pool)) { /* an outage must not stop the pool */
         pool->not_before = mono_add_ms(now, POOL_LOOK_MS_MAX);
     } else {
         fail(pool, true, now);

@@ -22,6 +22,7 @@ struct held_block {
     X(ALWAYS, started)                                                                 \
     X(ALWAYS, ended)                                                                   \
     X(ALWAYS, next_seq)                                                                \
+    X(ALWAYS, is_intact)                                                               \
     X(ALWAYS, boot)
 
 static Winnow__Held *held_write(struct held_block *to, const struct held_attempt *from)

@@ -14,6 +14,11 @@
 /* Violations named for each check; the rest are counted. */
 #define NAMED_MAX 5
 
+/* The adoption (10) of a lost attempt takes back its end (11). */
+#define ENDS_OF_ATTEMPTS                                                               \
+    "SELECT run, attempt, sum(iif(kind = 11, 1, -1)) AS ends FROM events"              \
+    " WHERE kind = 11 OR (kind = 10 AND flags & 1024) GROUP BY run, attempt"
+
 static const struct {
     const char *text; /* what is wrong with the row's first column */
     const char *sql;
@@ -49,12 +54,10 @@ static const struct {
       " WHERE v.text IS NOT s.text OR v.mlproject IS NOT s.mlproject OR m.n <> m.last"
       " OR m.n IS NOT e.n" },
     { "attempts that ended more than once: run",
-      "SELECT run FROM events WHERE kind = 11 GROUP BY run, attempt"
-      " HAVING count(*) > 1" },
+      "SELECT run FROM (" ENDS_OF_ATTEMPTS ") WHERE ends > 1" },
     { "attempts whose end is not in the events, or the other way round: run",
-      "SELECT a.run FROM attempts a LEFT JOIN events e ON e.run = a.run AND"
-      " e.attempt = a.attempt AND e.kind = 11 WHERE (e.id IS NULL) <> (a.end IS "
-      "NULL)" },
+      "SELECT a.run FROM attempts a LEFT JOIN (" ENDS_OF_ATTEMPTS ") e"
+      " USING (run, attempt) WHERE (ifnull(e.ends, 0) = 0) <> (a.end IS NULL)" },
     { "finished trials with an attempt that has not ended: run",
       "SELECT r.id FROM runs r JOIN attempts a ON a.run = r.id"
       " WHERE r.kind = 2 AND r.state >= 2 AND a.end IS NULL" },

@@ -75,6 +75,18 @@ static void unjoin(struct replay *replay, uint64_t run)
     }
 }
 
+static void revive(struct replay *replay, const struct record *record)
+{
+    for (size_t at = replay->live.len; at > 0; at--) {
+        struct live *live = &replay->live.ptr[at - 1];
+        if (attempt_key_eq(live->key, record->key)) {
+            live->over = false;
+            map_u64_set(&replay->live_index, live_key(record), map_number(at));
+            return;
+        }
+    }
+}
+
 static void track(struct replay *replay, const struct record *record)
 {
     uint64_t key = live_key(record);
@@ -104,6 +116,8 @@ static void track(struct replay *replay, const struct record *record)
             || (ended->state == TRIAL_PRUNED && !ended->standby)) {
             unjoin(replay, record->run_key);
         }
+    } else if (record_revives_attempt(record)) {
+        revive(replay, record);
     } else if (record_replaces_member(record)) {
         unjoin(replay, record->run_key);
     }

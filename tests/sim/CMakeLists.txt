@@ -2,7 +2,7 @@
 # The whole cluster under a virtual clock; see docs/internals/simulation.md.
 add_library(sim_objects OBJECT
   bundles.c commands.c coord.c derive.c digest.c disk.c faults.c folder.c frames.c home.c lab.c main.c matrix.c net.c node.c
-  oracle.c oracle_aside.c oracle_checkpoint.c oracle_end.c oracle_holds.c oracle_hosts.c oracle_jobs.c oracle_keep.c oracle_lab.c oracle_population.c oracle_promote.c oracle_records.c oracle_runs.c oracle_stop.c
+  oracle.c oracle_aside.c oracle_checkpoint.c oracle_end.c oracle_holds.c oracle_hosts.c oracle_jobs.c oracle_keep.c oracle_lab.c oracle_population.c oracle_promote.c oracle_records.c oracle_returns.c oracle_runs.c oracle_stop.c
   outage.c plan.c posted.c prep.c proc.c receive.c sim.c site.c spool.c storage.c takeover.c trial_model.c users.c vfs.c
   workload.c)
 target_link_libraries(sim_objects PUBLIC samplers pruners agent agent_core coordinator store base_sys

@@ -619,6 +619,7 @@ void coord_receive(struct sim *sim,
         TRACE(sim, "hello of agent %llu boot %llu over link %llu, holding %llu", node,
               packet->as.hello.boot, link, packet->as.hello.held_len);
         event = event_hello(sim, node, packet);
+        oracle_hello(sim, packet->as.hello.held, packet->as.hello.held_len);
         break;
     case PACKET_REPORT:
         receive_report(sim, link, node, packet);

@@ -132,6 +132,7 @@ static void live_follow(struct map_u64 *lives, const struct record *record)
         live_end(lives, live, &record->as.ended);
         return;
     }
+    live->ended &= !record_revives_attempt(record);
     live->seq = record->seq > live->seq ? record->seq : live->seq;
     if (record->kind == REC_LOG) {
         uint64_t end = record->as.log.offset + record->as.log.len;

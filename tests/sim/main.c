@@ -149,6 +149,7 @@ static void totals_add(struct sim_totals *sum, const struct sim_totals *add)
     sum->drains += add->drains;
     sum->excluded += add->excluded;
     sum->repeats += add->repeats;
+    sum->revivals += add->revivals;
     sum->virtual_ms += add->virtual_ms;
 }
 
@@ -226,13 +227,15 @@ static void print_totals(const struct results *r)
     printf(
         "%.1f simulated hours, %llu faults, %llu coordinator starts, %llu trials, "
         "%llu programs started, %llu points, %llu commits, %llu steps, %llu agents set "
-        "aside, %llu drained, %llu excluded, %llu further runs\n",
+        "aside, %llu drained, %llu excluded, %llu further runs, %llu lost attempts "
+        "continued\n",
         (double)t->virtual_ms / 3600000.0, (unsigned long long)t->faults,
         (unsigned long long)t->restarts, (unsigned long long)t->trials,
         (unsigned long long)t->attempts, (unsigned long long)t->points,
         (unsigned long long)t->commits, (unsigned long long)t->steps,
         (unsigned long long)t->asides, (unsigned long long)t->drains,
-        (unsigned long long)t->excluded, (unsigned long long)t->repeats);
+        (unsigned long long)t->excluded, (unsigned long long)t->repeats,
+        (unsigned long long)t->revivals);
 }
 
 int main(int argc, char **argv)

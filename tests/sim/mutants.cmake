@@ -43,7 +43,7 @@ mutant(no_fencing coordinator/engine/trials/engine_trial.c
   [==[return attempt != NULL && (attempt->number == key.attempt || true)]==])
 
 mutant(fence_not_marked coordinator/engine/trials/engine_trial.c
-  [==[report->key.attempt != trial->attempts),]==]
+  [==[report->key.attempt != trial->newest),]==]
   [==[false),]==])
 
 mutant(keep_superseded coordinator/engine/agents/engine_agent.c
@@ -416,7 +416,7 @@ mutant(outage_counts_as_silence coordinator/pool/pool_response.c
   [==[]==] --hosts)
 
 mutant(first_agent_takes_all coordinator/engine/agents/engine_agent.c
-  [==[    await_pool(engine, agent, effects);]==]
+  [==[    engine_await_others(engine, agent, seen, effects);]==]
   [==[]==] --hosts)
 
 mutant(no_successor coordinator/pool/pool_response.c
@@ -475,3 +475,12 @@ mutant(source_does_not_wait coordinator/engine/trials/population.c
 mutant(best_members_are_replaced coordinator/engine/trials/ranking.c
   [==[return loss_of(x) < loss_of(y) ? -1 : 1;]==]
   [==[return loss_of(x) < loss_of(y) ? 1 : -1;]==] --populations)
+
+# Returns and prefetching.
+mutant(newest_attempt_wins coordinator/engine/agents/returns.c
+  [==[return held->ended || own >= common + theirs + theirs / 10;]==]
+  [==[return false && held->ended && own >= common + theirs;]==])
+
+mutant(no_recall_for_idle_agents coordinator/engine/schedule/prefetch.c
+  [==[i < waiting.len && i < idle]==]
+  [==[i < waiting.len && false]==])

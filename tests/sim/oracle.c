@@ -434,7 +434,9 @@ void oracle_silent(struct sim *sim, size_t node, int64_t silent_ms)
 
 bool oracle_may_ask(struct sim *sim, const struct o_attempt *attempt)
 {
-    return !attempt->untidy || attempt->complete || oracle_is_current(sim, attempt);
+    return !attempt->withdrawn
+           && (!attempt->untidy || attempt->complete
+               || oracle_is_current(sim, attempt));
 }
 
 void oracle_report_untidy(struct sim *sim, struct attempt_key key)
@@ -484,6 +486,7 @@ static void check_verdict(struct sim *sim, const struct verdict *verdict)
     }
     SIM_CHECK(sim, assigned, "verdict: %llx was never assigned", name);
     check_covered(sim, attempt, verdict->acked_seq);
+    oracle_check_return(sim, verdict);
 }
 
 void oracle_sent(struct sim *sim, const struct message *message)
@@ -498,7 +501,8 @@ void oracle_sent(struct sim *sim, const struct message *message)
         return;
     case TO_AGENT_STOP:
         attempt = oracle_attempt_known(sim->oracle, message->as.stop.key);
-        SIM_CHECK(sim, attempt != NULL && attempt->stop != STOP_NONE,
+        SIM_CHECK(sim,
+                  attempt != NULL && (attempt->stop != STOP_NONE || attempt->withdrawn),
                   "told before commit: stop of %llx",
                   (unsigned long long)key_pack(message->as.stop.key));
         return;

@@ -73,8 +73,8 @@ bool oracle_jobs_at_rest(const struct sim *sim);
 
 /* oracle_hosts.c: the coordinator hears the agent. */
 void oracle_host_heard(struct sim *sim, size_t node, bool is_hello);
-/* A silent agent gets one more lease when another agent of a pool returns, and when its
- * job ends with something left on its host. */
+/* A silent agent gets one more lease when another agent returns, and when its job ends
+ * with something left on its host. */
 bool oracle_lease_is_extended(const struct sim *sim, size_t node, int64_t by_ms);
 /* The coordinator hears that the job on the host runs, or that it has ended. */
 void oracle_host_polled(struct sim *sim, size_t node, bool is_reachable);
@@ -98,6 +98,11 @@ uint32_t oracle_owing_pool(struct sim *sim, size_t node);
 /* The pool has stopped, or its job went elsewhere because the host was not available.
  */
 void oracle_host_passed_over(struct sim *sim, uint32_t pool, size_t node);
+
+/* oracle_returns.c: the coordinator hears a hello with these attempts. */
+void oracle_hello(struct sim *sim, const struct held_attempt *held, size_t len);
+/* Call once a second. */
+void oracle_check_idle_agents(struct sim *sim);
 
 /* oracle_holds.c: a coordinator starts, so all holds have ended. */
 void oracle_holds_reset(struct sim *sim);

@@ -17,15 +17,16 @@
 void oracle_host_heard(struct sim *sim, size_t node, bool is_hello)
 {
     struct o_host *hosts = sim->oracle->hosts;
-    hosts[node].silent_since_ms = sim_now_ms(sim);
-    if (!is_hello || !sim_site_has(sim, node)) {
-        return;
-    }
-    hosts[node].is_up = node_boot(sim, node) != 0;
-    hosts[node].owing_pool = 0;
-    for (size_t other = 1; other < sim->nodes.len; other++) {
+    bool returns =
+        is_hello || sim_now_ms(sim) - hosts[node].heard_ms >= SIM_LEASE_MS / 2 - 1;
+    hosts[node].silent_since_ms = hosts[node].heard_ms = sim_now_ms(sim);
+    for (size_t other = 0; returns && other < sim->nodes.len; other++) {
         hosts[other].extended_ms =
             other != node ? sim_now_ms(sim) : hosts[other].extended_ms;
+    }
+    if (is_hello && sim_site_has(sim, node)) {
+        hosts[node].is_up = node_boot(sim, node) != 0;
+        hosts[node].owing_pool = 0;
     }
 }
 
@@ -61,7 +62,7 @@ void oracle_host_cut(struct sim *sim, size_t node, bool with_all_others)
         if (attempt->agent == sim->oracle->agents[node]) {
             attempt->must_survive = with_all_others && attempt->started
                                     && oracle_is_current(sim, attempt)
-                                    && sim->oracle->hosts[node].is_up;
+                                    && (sim->oracle->hosts[node].is_up || node == 0);
         }
     }
 }
@@ -77,8 +78,7 @@ void oracle_check_not_repeated(struct sim *sim, const struct o_attempt *attempt)
 
 bool oracle_lease_is_extended(const struct sim *sim, size_t node, int64_t by_ms)
 {
-    return sim_site_has(sim, node)
-           && sim_now_ms(sim) - sim->oracle->hosts[node].extended_ms < by_ms;
+    return sim_now_ms(sim) - sim->oracle->hosts[node].extended_ms < by_ms;
 }
 
 /* ---- results on a host ---- */

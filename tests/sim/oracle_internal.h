@@ -45,7 +45,16 @@ struct o_attempt {
                       wanted */
     bool untidy;   /* its reports may be lost or repeated within a connection */
     bool must_survive; /* it was running when everything was cut off */
-    bool has_arrived;  /* at the rung of its population */
+    bool prefetch;
+    bool withdrawn;           /* an older attempt has continued in its place */
+    struct held_attempt held; /* as in the last hello … */
+    unsigned hellos;          /* … of so many since it was last told to continue */
+    uint64_t ended_session;
+    bool has_late_points;
+    int64_t passed_over_ms; /* for how long it has waited beside an idle agent */
+    uint32_t holder_then;   /* as in its trial, at its end */
+    bool from_scratch_then;
+    bool has_arrived; /* at the rung of its population */
     enum stop_reason stop;
     int64_t stop_step;
     int32_t stop_rung;   /* of the rule that stopped it; -1: none */
@@ -65,9 +74,10 @@ struct o_trial {
     bool again;       /* the user asked for it once more */
     uint64_t run_key; /* 0 until an attempt has ended */
     size_t revision;
-    double *x;      /* in that revision's space */
-    double cheaper; /* by how much its fidelity is below the full one */
-    uint32_t attempts;
+    double *x;         /* in that revision's space */
+    double cheaper;    /* by how much its fidelity is below the full one */
+    uint32_t attempts; /* the newest that was not withdrawn */
+    uint32_t assigned;
     uint32_t holder;           /* agent whose attempt started last; 0: none */
     bool from_scratch;         /* its next attempt must not resume */
     bool awaits;               /* its own run has finished, further ones have not */
@@ -154,6 +164,7 @@ struct o_job {
 };
 
 struct o_host {
+    int64_t heard_ms;
     int64_t silent_since_ms; /* while it could be reached */
     bool was_silent;         /* for long enough, at the last poll */
     int64_t extended_ms;     /* see oracle_lease_is_extended */
@@ -180,6 +191,7 @@ struct o_holds {
 
 struct oracle {
     uint64_t records;                      /* committed so far */
+    uint64_t sessions;                     /* starts of a coordinator among them */
     uint32_t agents[SIM_AGENTS_MAX];       /* keys the engine gave them; 0: none */
     struct o_agent health[SIM_AGENTS_MAX]; /* of the same nodes */
     struct map_u64 attempts;               /* packed key → struct o_attempt */
@@ -199,6 +211,10 @@ const struct sweep_spec *oracle_spec(struct sim *sim, struct attempt_key key);
 /* Fails when there is no such sweep or trial among the committed. */
 struct o_sweep *oracle_sweep(struct sim *sim, struct attempt_key key);
 struct o_trial *oracle_trial(struct sim *sim, struct attempt_key key);
+/* Fails if it is stopped in favour of an attempt that is far behind. */
+void oracle_check_return(struct sim *sim, const struct verdict *verdict);
+/* A lost attempt continues, and the later ones are withdrawn. */
+void oracle_revived(struct sim *sim, struct attempt_key key);
 /* Whether its points can all be asked for. Of an attempt that was given up the
  * coordinator keeps no books, so it cannot see a gap; gaps come only from reports lost
  * within a connection, which TCP excludes. */

@@ -360,9 +360,9 @@ static void on_assigned(struct sim *sim, const struct record *record)
     check_begins_in_budget(sim, record);
     struct o_trial *trial = oracle_trial(sim, record->key);
     struct attempt_key before = record->key;
-    before.attempt--;
+    before.attempt = trial->attempts;
     const struct o_attempt *old = oracle_attempt_known(sim->oracle, before);
-    SIM_CHECK(sim, record->key.attempt == trial->attempts + 1,
+    SIM_CHECK(sim, record->key.attempt == ++trial->assigned,
               "attempts: %llx after attempt %u", named(record->key), trial->attempts);
     if (record->as.assigned.promotion.rule != NULL) {
         oracle_promoted(sim, record);
@@ -386,6 +386,7 @@ static void on_assigned(struct sim *sim, const struct record *record)
     oracle_check_not_repeated(sim, old);
     struct o_attempt *attempt = oracle_attempt(sim->oracle, record->key);
     check_folder(sim, record);
+    attempt->prefetch = record->as.assigned.prefetch;
     attempt->fresh = record->as.assigned.fresh;
     attempt->agent = record->as.assigned.agent;
     attempt->revision = record->as.assigned.revision;
@@ -569,6 +570,9 @@ static void on_ended(struct sim *sim, const struct record *record)
               "ends: %llx exited and was never started", named(record->key));
     obey_rules(sim, attempt, ended);
     attempt->ended = true;
+    attempt->ended_session = sim->oracle->sessions;
+    attempt->holder_then = oracle_trial(sim, record->key)->holder;
+    attempt->from_scratch_then = oracle_trial(sim, record->key)->from_scratch;
     attempt->complete = ended->end != END_LOST;
     attempt->left &=
         record->seq < attempt->entries.len && ended->state != TRIAL_CANCELLED;
@@ -625,7 +629,11 @@ static void on_requeued(struct sim *sim, const struct record *record)
 
 static void on_adopted(struct sim *sim, const struct record *record)
 {
+    if (record_revives_attempt(record)) {
+        oracle_revived(sim, record->key);
+    }
     struct o_attempt *attempt = live_of(sim, record);
+    attempt->prefetch = false;
     SIM_CHECK(sim, attempt->suspect, "attempts: %llx is adopted and was not suspect",
               named(record->key));
     attempt->suspect = false;
@@ -668,6 +676,7 @@ static void on_points(struct sim *sim, const struct record *record)
     SIM_CHECK(sim, points->fenced == (record->key.attempt != trial->attempts),
               "fencing: points of %llx are marked %d, newest attempt is %u",
               named(record->key), (int)points->fenced, trial->attempts);
+    attempt->has_late_points |= attempt->ended;
     for (size_t i = 0; i < points->len; i++) {
         check_point(sim, attempt, points, i);
     }
@@ -765,5 +774,7 @@ void oracle_committed(struct sim *sim, const struct record *record)
     TRACE(sim, "committed: kind %llu of %llx, seq %llu", record->kind,
           key_pack(record->key), record->seq);
     sim->oracle->records++;
+    sim->oracle->sessions += record->kind == REC_SESSION && record->key.sweep == 0
+                             && !record->as.session.continues;
     check_record(sim, record);
 }

@@ -8,8 +8,8 @@
 
 /* Hosts do not all return at the same moment. */
 #define SPREAD_MS 10000
-/* The first agent is in no pool, and would take the trials of those that are. */
-#define FIRST_AGENT_LATER_MS 60000
+/* Until all have reconnected. */
+#define RETURN_MS 60000
 
 bool outage_cuts(const struct sim *sim, size_t node)
 {
@@ -31,10 +31,8 @@ static void cut(struct sim *sim, size_t node, int64_t ms)
 
 static void cut_all(struct sim *sim, struct rng *rng, int64_t ms)
 {
-    bool ends_in_time =
-        sim_now_ms(sim) + ms + FIRST_AGENT_LATER_MS < sim->plan.faults_ms;
-    cut(sim, 0, ms + FIRST_AGENT_LATER_MS);
-    for (size_t node = 1; node < sim->nodes.len; node++) {
+    bool ends_in_time = sim_now_ms(sim) + ms + RETURN_MS < sim->plan.faults_ms;
+    for (size_t node = 0; node < sim->nodes.len; node++) {
         oracle_host_cut(sim, node,
                         sim->plan.only_outages && ends_in_time
                             && !outage_cuts(sim, node));

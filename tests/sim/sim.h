@@ -80,6 +80,7 @@ struct sim_totals {
     uint64_t repeats;  /* further runs of trials */
     uint64_t stops;    /* by a rule */
     uint64_t promotions;
+    uint64_t revivals; /* of lost attempts */
     int64_t virtual_ms;
 };
 

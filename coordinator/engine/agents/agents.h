@@ -19,6 +19,10 @@ bool agent_is_eligible(const struct agent *agent, const struct sweep *sweep);
 void assignment_note(const struct engine *engine,
                      struct trial *trial,
                      const struct agent *agent);
+/* Makes an earlier attempt the trial's newest one again. */
+void assignment_withdraw_later(struct trial *trial, const struct attempt *attempt);
+/* Whether that attempt was assigned, and has not been withdrawn. */
+bool trial_has_attempt(const struct trial *trial, uint32_t number);
 /* Whether the agent is unconfined, or was assigned this (possibly ended) attempt. */
 bool agent_may_report(const struct engine *engine,
                       const struct agent *agent,
@@ -78,6 +82,8 @@ void engine_after_report(const struct engine *engine,
                          const struct event *event,
                          struct effects *effects);
 void engine_expire_leases(struct engine *engine, struct effects *effects);
+/* When an expected agent's trials are requeued if it stays silent. */
+struct mono agent_lost_at(const struct engine *engine, const struct agent *agent);
 /* Starts the lease. */
 void engine_expect(struct engine *engine, struct agent *agent);
 /* After a restart: an agent that has attempts gets a full lease, unless its lease was
@@ -90,6 +96,9 @@ void engine_await(struct engine *engine, struct agent *agent, struct effects *ef
 void engine_on_drain(struct engine *engine,
                      const struct event *event,
                      struct effects *effects);
+
+/* Tells the pool which hosts its next job is to avoid. */
+void engine_find_drained_hosts(const struct engine *engine, struct pool *pool);
 
 /* ---- exclusion.c: agents that are temporarily excluded from one sweep. */
 
@@ -104,11 +113,34 @@ const struct unprepared *agent_lacks(const struct engine *engine,
 
 /* Notes the pool's job that the agent runs in; 0: none. */
 void agent_set_job(struct engine *engine, struct agent *agent, uint32_t job);
+
+/* ---- returns.c: agents and attempts that come back after a silence. */
+
+/* Takes the trial of a suspect attempt out of the queue. */
+void engine_adopt(struct engine *engine,
+                  struct attempt *attempt,
+                  const char *cause,
+                  struct effects *effects);
 /* Gives a disconnected agent one more lease, and takes its trials out of the queue. */
 void engine_await_return(struct engine *engine,
                          struct agent *agent,
                          const char *cause,
                          struct effects *effects);
+/* `first` was just heard. `seen` is when its process was heard before; 0: never. */
+void engine_await_others(struct engine *engine,
+                         const struct agent *first,
+                         struct mono seen,
+                         struct effects *effects);
+/* Lets a lost attempt continue in place of the later ones if it is ahead of them.
+ * Returns it, or NULL. */
+struct attempt *engine_revive(struct engine *engine,
+                              const struct agent *agent,
+                              const struct held_attempt *held,
+                              struct effects *effects);
+/* The attempt is treated as superseded, so it can no longer continue. */
+void trial_bar_return(const struct trial *trial, uint32_t number);
+/* Its pool lists its job as running. */
+bool agent_job_runs(const struct engine *engine, const struct agent *agent);
 
 /* ---- moves.c: runs failed trials on another node or GPU. */
 

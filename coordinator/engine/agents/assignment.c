@@ -52,10 +52,27 @@ void assignment_note(const struct engine *engine,
                      const struct agent *agent)
 {
     if (trial->attempts > 0) {
-        map_u64_set(&trial->sweep->earlier, earlier_key(trial->number, trial->attempts),
+        map_u64_set(&trial->sweep->earlier, earlier_key(trial->number, trial->newest),
                     map_u64_get(&engine->agents, trial->agent));
     }
     trial->agent = agent->key;
+}
+
+void assignment_withdraw_later(struct trial *trial, const struct attempt *attempt)
+{
+    for (uint32_t number = attempt->number; number < trial->newest; number++) {
+        map_u64_del(&trial->sweep->earlier, earlier_key(trial->number, number));
+    }
+    trial->newest = attempt->number;
+    trial->agent = attempt->agent->key;
+}
+
+bool trial_has_attempt(const struct trial *trial, uint32_t number)
+{
+    return number > 0
+           && (number == trial->newest
+               || map_u64_has(&trial->sweep->earlier,
+                              earlier_key(trial->number, number)));
 }
 
 bool agent_may_report(const struct engine *engine,
@@ -69,7 +86,7 @@ bool agent_may_report(const struct engine *engine,
     if (trial == NULL || !agent_serves_owner(agent, trial->sweep)) {
         return false;
     }
-    return key.attempt == trial->attempts
+    return key.attempt == trial->newest
                ? trial->agent == agent->key
                : map_u64_get(&trial->sweep->earlier,
                              earlier_key(key.trial, key.attempt))

@@ -73,21 +73,6 @@ static void agent_stop_expecting(struct engine *engine, struct agent *agent)
     }
 }
 
-/* A prefetched attempt gets a slot of its own: at any moment it may start in the place
- * of one that was given up, whose end frees none. */
-static void adopt(struct engine *engine,
-                  struct attempt *attempt,
-                  const char *cause,
-                  struct effects *effects)
-{
-    struct record record = { .kind = REC_ADOPTED,
-                             .key = attempt_key_of(attempt),
-                             .run_key = attempt->trial->run_key,
-                             .cause = cause,
-                             .as.adopted.began = attempt->prefetch };
-    engine_emit(engine, effects, &record);
-}
-
 struct agent *
 engine_heard(struct engine *engine, const struct event *event, struct effects *effects)
 {
@@ -97,7 +82,9 @@ engine_heard(struct engine *engine, const struct event *event, struct effects *e
         engine_send(effects, event->peer, message);
         return NULL;
     }
+    struct mono seen = agent->seen;
     agent_touch(engine, agent);
+    engine_await_others(engine, agent, seen, effects);
     return agent;
 }
 
@@ -129,7 +116,7 @@ static bool admit_collected(struct engine *engine,
         return false;
     }
     if (attempt->suspect) {
-        adopt(engine, attempt, "its results were collected", effects);
+        engine_adopt(engine, attempt, "its results were collected", effects);
     }
     agent_touch(engine, attempt->agent);
     return true;
@@ -267,68 +254,11 @@ void engine_await(struct engine *engine, struct agent *agent, struct effects *ef
     engine_expect(engine, agent);
 }
 
-void engine_await_return(struct engine *engine,
-                         struct agent *agent,
-                         const char *cause,
-                         struct effects *effects)
-{
-    if (agent->peer != 0 || list_is_empty(&agent->attempts)) {
-        return;
-    }
-    LIST_FOREACH (node, &agent->attempts) {
-        struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        if (attempt->suspect) {
-            adopt(engine, attempt, cause, effects);
-        }
-    }
-    agent->expected = true;
-    heap_update(&engine->leases, &agent->lease_node,
-                mono_add_ms(engine->now, engine->lease_ms).ns);
-}
-
-static bool has_connected_job(const struct pool *pool)
-{
-    bool found = false;
-    for (size_t i = 0; i < pool->jobs.len && !found; i++) {
-        found = pool->jobs.ptr[i]->connected;
-    }
-    return found;
-}
-
-/* After an outage of the whole network, the first agent to connect must not take the
- * trials of those that follow it. They may be in another pool, because a job serves
- * all sweeps. */
-static void
-await_pool(struct engine *engine, const struct agent *first, struct effects *effects)
-{
-    struct pool *own = NULL;
-    if (pools_job(&engine->pools, first->job, &own) == NULL || has_connected_job(own)) {
-        return;
-    }
-    bool is_first_of_all = true;
-    for (size_t i = 0; i < engine->pools.list.len; i++) {
-        is_first_of_all &= !has_connected_job(engine->pools.list.ptr[i]);
-    }
-    for (size_t i = 0; i < engine->pools.list.len; i++) {
-        const struct pool *pool = engine->pools.list.ptr[i];
-        for (size_t k = 0; (pool == own || is_first_of_all) && k < pool->jobs.len;
-             k++) {
-            struct pool_job *job = pool->jobs.ptr[k];
-            struct agent *other = map_u64_get(&engine->job_agents, job->number);
-            if (other != NULL && pool_job_gets_grace(job, engine->now)) {
-                engine_await_return(engine, other, "other hosts can be reached again",
-                                    effects);
-            }
-        }
-    }
-}
-
 /* A job that is still listed as running may be suspended, or cut off. Its trials then
  * lose less by waiting than by starting again. */
 static bool may_be_suspended(const struct engine *engine, const struct agent *agent)
 {
-    const struct pool_job *job = pools_job(&engine->pools, agent->job, NULL);
-    if (job == NULL || job->state != JOB_RUNS || job->leaving || engine->draining
+    if (!agent_job_runs(engine, agent) || engine->draining
         || mono_diff_ms(engine->now, agent->seen)
                >= SUSPENDED_LEASES_MAX * engine->lease_ms) {
         return false;
@@ -340,6 +270,13 @@ static bool may_be_suspended(const struct engine *engine, const struct agent *ag
         }
     }
     return false;
+}
+
+struct mono agent_lost_at(const struct engine *engine, const struct agent *agent)
+{
+    int64_t leases = may_be_suspended(engine, agent) ? SUSPENDED_LEASES_MAX : 1;
+    struct mono at = mono_add_ms(agent->seen, leases * engine->lease_ms);
+    return at.ns > agent->lease_node.key ? at : (struct mono){ agent->lease_node.key };
 }
 
 /* Several scans of the collector. */
@@ -547,16 +484,19 @@ static struct verdict judge(struct engine *engine,
     struct verdict verdict = { .key = held->key, .verdict = VERDICT_FORGET };
     const struct trial *trial = engine_trial(engine, held->key);
     if (trial == NULL || held->key.attempt == 0 || held->key.attempt > trial->attempts
-        || !agent_may_report(engine, agent, held->key)) {
+        || (trial_has_attempt(trial, held->key.attempt)
+            && !agent_may_report(engine, agent, held->key))) {
         return verdict;
     }
     struct attempt *live = held_live(engine, agent, held);
+    live = live != NULL ? live : engine_revive(engine, agent, held, effects);
     if (live == NULL) {
+        trial_bar_return(trial, held->key.attempt);
         verdict.verdict = VERDICT_STOP; /* superseded: kept as its own history */
         return verdict;
     }
     if (live->suspect) {
-        adopt(engine, live, "its agent came back", effects);
+        engine_adopt(engine, live, "its agent came back", effects);
     }
     verdict.verdict = VERDICT_KEEP;
     verdict.acked_seq = live->seq;
@@ -660,6 +600,16 @@ static void note_job(struct engine *engine, struct agent *agent, const char *nam
     }
 }
 
+/* 0: this process was not heard since the coordinator began. */
+static struct mono last_heard(const struct engine *engine,
+                              const struct msg_hello *hello)
+{
+    const struct agent *known =
+        map_str_get(&engine->agents_by_id, str_from(hello->agent_id));
+    bool was_heard = known != NULL && known->boot == hello->boot && known->slots > 0;
+    return was_heard ? known->seen : (struct mono){ 0 };
+}
+
 void engine_on_hello(struct engine *engine,
                      const struct event *event,
                      struct effects *effects)
@@ -680,6 +630,7 @@ void engine_on_hello(struct engine *engine,
         refuse(effects, event->peer, code, objection);
         return;
     }
+    struct mono seen = last_heard(engine, hello);
     struct agent *agent = admit(engine, hello, effects);
     agent_forget_peer(engine, agent);
     engine_on_peer_lost(engine, event->peer); /* a connection serves one agent */
@@ -696,7 +647,7 @@ void engine_on_hello(struct engine *engine,
     agent->job_ms = hello->job_ms;
     agent->deadline = mono_add_ms(engine->now, hello->left_ms);
     agent->is_late = false;
-    agent->leaving = agent->has_left = false;
+    agent->leaving = agent->has_left = agent->has_had_grace = false;
     agent_index_add(engine->index, agent);
     agent_touch(engine, agent);
     engine_mark_all_dirty(engine);
@@ -714,7 +665,7 @@ void engine_on_hello(struct engine *engine,
     };
     engine_send(effects, agent->peer, welcome);
     mend_missing(engine, agent, hello, effects);
-    await_pool(engine, agent, effects);
+    engine_await_others(engine, agent, seen, effects);
     if (agent->only_sweep != 0 && hello->is_alone) {
         engine_requeue_abandoned(engine, agent->only_sweep, effects);
     }

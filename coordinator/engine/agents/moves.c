@@ -254,7 +254,7 @@ static bool may_move(const struct engine *engine, const struct failure *failure)
 {
     const struct trial *trial = failure->trial;
     const struct sweep *sweep = trial->sweep;
-    return trial->state == TRIAL_FAILED && trial->attempts == failure->attempt
+    return trial->state == TRIAL_FAILED && trial->newest == failure->attempt
            && trial->attempts < ATTEMPTS_MAX && trial->outside == 0
            && (trial->of == NULL || trial_awaits_runs(trial->of))
            && !trial_ran_old_program(trial) && sweep_repeats_failures(sweep)

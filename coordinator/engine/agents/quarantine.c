@@ -186,7 +186,8 @@ record_verdict(struct engine *engine, struct agent *agent, struct effects *effec
                              .cause = cause,
                              .as.agent_state = { .agent = agent->key,
                                                  .aside = is_faulty,
-                                                 .drained = agent->drained } };
+                                                 .drained = agent->drained,
+                                                 .drains_host = agent->drains_host } };
     engine_emit(engine, effects, &record);
     if (agent->job == 0) { /* a pool warns once for the whole node */
         engine_warn(effects, agent->holder,

@@ -25,6 +25,7 @@
 #include "coordinator/engine/apply/apply.h"
 
 #include "coordinator/engine/apply/apply_internal.h"
+#include "coordinator/engine/apply/lost_attempt.h"
 
 #include <math.h>
 #include <string.h>
@@ -119,6 +120,7 @@ enum err_code trial_move(struct trial *trial, enum trial_state to, struct err *e
     if (trial_state_is_final(to)) {
         past_destroy(trial->past);
         trial->past = NULL;
+        trial_forget_lost(trial, 0);
     }
     trial_count(trial, UINT32_MAX); /* minus one */
     if (trial->joined != NULL && trial->joined->waits) {
@@ -407,6 +409,7 @@ apply_agent_state(struct engine *engine, const struct record *record, struct err
     }
     engine_mark_all_dirty(engine);
     agent->drained = said->drained;
+    agent->drains_host = said->drains_host;
     agent_reindex(agent);
     place_watch(engine, agent->node);
     if (said->aside == agent->quarantined) {
@@ -694,6 +697,7 @@ static void trial_destroy(struct trial *trial)
     }
     past_destroy(trial->past);
     attempt_free(trial->live);
+    trial_forget_lost(trial, 0);
     vec_fini(&trial->failed_on);
     mem_free(trial->more);
     mem_free(trial->member);

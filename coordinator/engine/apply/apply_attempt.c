@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/lost_attempt.h"
 #include "coordinator/engine/apply/seeds.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/population.h"
@@ -168,7 +169,7 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     }
     trial->resumed = false;
     assignment_note(engine, trial, agent);
-    trial->attempts = attempt->number;
+    trial->attempts = trial->newest = attempt->number;
     trial->ran_as = assigned->revision;
     trial->assigned_ms = record->time.ms;
     trial->live = attempt;
@@ -176,6 +177,10 @@ apply_assigned(struct engine *engine, const struct record *record, struct err *e
     attempt_note_sharing(attempt);
     list_add_tail(&agent->attempts, &attempt->agent_node);
     attempt_count(attempt);
+    if (attempt->prefetch && !trial->sweep->is_prefetcher) {
+        trial->sweep->is_prefetcher = true;
+        vec_push(&engine->prefetchers, trial->sweep->key);
+    }
     return ERR_OK;
 }
 
@@ -215,6 +220,7 @@ static void apply_continuation(struct attempt *attempt, enum continuation contin
     attempt->discards_resume |= attempt->may_continue
                                 && continuation == CONTINUATION_NONE
                                 && could_have_resumed(trial);
+    attempt->was_silent = attempt->may_continue && continuation == CONTINUATION_SILENT;
     attempt->may_continue = false;
     if (continuation == CONTINUATION_SILENT) {
         return;
@@ -403,6 +409,7 @@ static enum err_code apply_ended(struct engine *engine,
     enum gpu_need need = attempt->has_shared_gpu ? GPU_WHOLE : GPU_FREE;
     uint32_t free_mib = attempt_free_mib(attempt);
     attempt->lacked_space = cause_is(record->cause, CAUSE_NO_SPACE);
+    lost_attempts_see_end(engine, attempt, ended);
     places_note_end(engine, attempt, ended, record->time);
     if (trial->joined != NULL) {
         joined_take_end(attempt, record);
@@ -585,6 +592,13 @@ apply_to_attempt(struct engine *engine, const struct record *record, struct err 
 {
     if (record->kind == REC_LATE_END) {
         return apply_late_end(engine, record, err);
+    }
+    if (record_revives_attempt(record)) {
+        struct trial *trial = need_trial(engine, record, err);
+        if (trial == NULL
+            || lost_attempt_restore(trial, record->key.attempt, err) != ERR_OK) {
+            return ERR_CORRUPT;
+        }
     }
     if (record_is_aside(engine, record)) {
         apply_aside(engine, record);

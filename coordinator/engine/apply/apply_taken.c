@@ -130,9 +130,9 @@ apply_taken(struct trial *trial, const struct rec_taken *taken, struct err *err)
             return err_set(err, ERR_CORRUPT, "parameter '%s' of trial %u is unreadable",
                            note->name, trial->number);
         }
-        set_value(taken_of(trial),
-                  (struct taken_value){ share_asked(trial->sweep, asked), v,
-                                        trial->attempts });
+        set_value(
+            taken_of(trial),
+            (struct taken_value){ share_asked(trial->sweep, asked), v, trial->newest });
     }
     return ERR_OK;
 }

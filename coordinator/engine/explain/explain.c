@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/compiler.h"
 #include "base/mem.h"
+#include "coordinator/engine/agents/agents.h"
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/explain/explain_internal.h"
@@ -114,11 +115,10 @@ static bool why_suspect(const struct asking *ask)
     const struct attempt *attempt = ask->trial->live;
     if (attempt != NULL) {
         because(ask, EXPLAIN_SUSPECT,
-                mem_printf("agent '%s', which has attempt %u, did not respond for %lld "
-                           "s; the attempt continues if the agent reconnects before "
-                           "the trial is reassigned",
-                           attempt->agent->id, attempt->number,
-                           (long long)(ask->engine->lease_ms / MS_PER_S)),
+                mem_printf("agent '%s' on %s, which has attempt %u, does not respond; "
+                           "the attempt continues if the agent reconnects before the "
+                           "trial is reassigned, or is then further ahead",
+                           attempt->agent->id, attempt->agent->host, attempt->number),
                 NULL);
     }
     return false;
@@ -136,18 +136,58 @@ static bool why_stop_asked(const struct asking *ask)
     return false;
 }
 
+static uint32_t slots_of_sweep(const struct agent *agent, const struct sweep *sweep)
+{
+    uint32_t n = 0;
+    LIST_FOREACH (node, &agent->attempts) {
+        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
+        n += attempt->trial->sweep == sweep && !attempt->suspect && !attempt->prefetch
+                 ? 1u
+                 : 0u;
+    }
+    return n;
+}
+
+static void tell_away(const struct asking *ask, const struct agent *agent)
+{
+    const struct pool_job *job = pools_job(&ask->engine->pools, agent->job, NULL);
+    bool is_unreachable = job != NULL && job->unreachable && job->words != NULL;
+    int64_t left_ms =
+        mono_until_ms(agent_lost_at(ask->engine, agent), ask->engine->now);
+    AUTO_FREE char *why = is_unreachable ? mem_printf(" (%s)", job->words) : NULL;
+    because(ask, EXPLAIN_AWAY,
+            mem_printf("agent '%s' on %s is not connected%s; its trials keep running, "
+                       "and may move to another agent in %lld s",
+                       agent->id, agent->host, text_or(why, ""),
+                       (long long)((left_ms + MS_PER_S - 1) / MS_PER_S)),
+            NULL);
+}
+
 static bool why_away(const struct asking *ask)
 {
     const struct agent *agent = ask->trial->live->agent;
-    if (agent->peer != 0) {
-        return false;
+    if (agent->peer == 0) {
+        tell_away(ask, agent);
     }
-    because(ask, EXPLAIN_AWAY,
-            mem_printf("agent '%s' is not connected; its attempts keep running, and "
-                       "the trial is requeued after %lld s without contact",
-                       agent->id, (long long)(ask->engine->lease_ms / MS_PER_S)),
-            NULL);
-    return true;
+    return agent->peer == 0;
+}
+
+/* A whole cluster may be away. */
+#define AWAY_AGENTS_MAX 10u
+
+static bool why_agents_away(const struct asking *ask)
+{
+    const struct heap *leases = &ask->engine->leases;
+    size_t told = 0;
+    for (size_t i = 0; i < leases->len && told < AWAY_AGENTS_MAX; i++) {
+        const struct agent *agent =
+            container_of(leases->nodes[i], struct agent, lease_node);
+        if (agent->peer == 0 && slots_of_sweep(agent, ask->sweep) > 0) {
+            tell_away(ask, agent);
+            told++;
+        }
+    }
+    return false;
 }
 
 static bool why_prefetched(const struct asking *ask)
@@ -313,11 +353,11 @@ static void tell_model(const struct asking *ask)
 /* ---- which to look for ---- */
 
 static const why_fn sweep_whys[] = {
-    why_over,       why_paused,        why_ask_tell,    why_no_coordinator,
-    why_disk_full,  why_shutting_down, why_not_started, why_second_node,
-    why_back_off,   why_under_way,     why_budget,      why_jobs,
-    why_no_agent,   why_resources,     why_sampler,     why_parallel,
-    why_user_slots, why_agents_full,   why_working,
+    why_over,        why_paused,        why_ask_tell,    why_no_coordinator,
+    why_disk_full,   why_shutting_down, why_not_started, why_agents_away,
+    why_second_node, why_back_off,      why_under_way,   why_budget,
+    why_jobs,        why_no_agent,      why_resources,   why_sampler,
+    why_parallel,    why_user_slots,    why_agents_full, why_working,
 };
 
 static const why_fn queued_whys[] = {
@@ -372,18 +412,6 @@ static void find_reasons(const struct asking *ask)
 }
 
 /* ---- facts ---- */
-
-static uint32_t slots_of_sweep(const struct agent *agent, const struct sweep *sweep)
-{
-    uint32_t n = 0;
-    LIST_FOREACH (node, &agent->attempts) {
-        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        n += attempt->trial->sweep == sweep && !attempt->suspect && !attempt->prefetch
-                 ? 1u
-                 : 0u;
-    }
-    return n;
-}
 
 static void list_agents(const struct asking *ask)
 {
@@ -465,8 +493,8 @@ static void describe_attempt(const struct asking *ask,
                                      .leased = agent->expected,
                                      .stop = attempt->stop };
     if (out->leased) {
-        struct mono end = mono_add_ms(agent->seen, ask->engine->lease_ms);
-        out->lease_left_ms = mono_until_ms(end, ask->engine->now);
+        out->lease_left_ms =
+            mono_until_ms(agent_lost_at(ask->engine, agent), ask->engine->now);
     }
 }
 

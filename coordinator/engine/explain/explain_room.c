@@ -95,6 +95,12 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                            id != NULL ? ", latest id " : "", id != NULL ? id : "",
                            words != NULL ? ": " : "", words != NULL ? words : ""),
                 NULL);
+    } else if (pool->limit != NULL && pool_submit_limit(pool) == NULL) {
+        because(
+            ask, EXPLAIN_JOBS,
+            mem_printf("pool '%s' waits for hosts that are unreachable or drained: %s",
+                       pool->spec->name, pool->limit),
+            NULL);
     } else if (pool->limit != NULL) {
         because(ask, EXPLAIN_JOBS,
                 mem_printf("pool '%s' has reached a submit limit: %s", pool->spec->name,

@@ -255,7 +255,7 @@ bool why_back_off(const struct asking *ask)
     if (trial != NULL && trial->past != NULL && trial->past->held) {
         because(ask, EXPLAIN_BACK_OFF,
                 mem_printf("retrying in %lld s; attempt %u ended: %s",
-                           seconds_left(ask, &trial->past->node), trial->attempts,
+                           seconds_left(ask, &trial->past->node), trial->newest,
                            attempt_end_name((enum attempt_end)trial->last_end)),
                 NULL);
         return true;

@@ -20,6 +20,7 @@
 #include "base/num.h"
 #include "base/strbuf.h"
 #include "coordinator/engine/apply/apply.h"
+#include "coordinator/engine/apply/lost_attempt.h"
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/trials/trials.h"
 #include "core/cause.h"
@@ -481,6 +482,13 @@ void replay_stop_record(struct replay_stop *stop,
         check_promotion(stop, trial, record);
     } else if (record->kind == REC_SWEEP_STATE && sweep != NULL) {
         check_nobody_left(stop, sweep, record);
+    }
+    const struct lost_attempt *lost =
+        trial != NULL && trial->of == NULL && record_revives_attempt(record)
+            ? trial_lost_attempt(trial, record->key.attempt)
+            : NULL;
+    if (lost != NULL) { /* its curve comes back with what its end had fed to it */
+        fed_of(stop, record->key)->seq = lost->attempt->seq;
     }
     if (live == NULL || live->number != record->key.attempt || trial->of != NULL) {
         return;

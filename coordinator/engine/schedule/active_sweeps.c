@@ -207,6 +207,7 @@ void snapshots_fini(struct engine *engine)
     vec_fini(&engine->servers);
     vec_fini(&engine->blocked);
     vec_fini(&engine->promises);
+    vec_fini(&engine->prefetchers);
     vec_fini(&engine->late);
 }
 

@@ -334,6 +334,8 @@ ask(struct engine *engine, const struct pool_act *act, struct effects *effects)
     emit_job(engine, effects, &asked, NULL);
     struct pool_job *job = pools_job(&engine->pools, number, NULL);
     job->delivers = act->delivers;
+    pool->avoids_drained = false;
+    engine_find_drained_hosts(engine, pool);
     call(effects, pool, pool_call_make(pool, POOL_ASK, job, engine->home_id));
 }
 
@@ -510,7 +512,7 @@ void engine_on_pool_response(struct engine *engine,
         return;
     }
     bool limited = response->limited && response->call == POOL_ASK;
-    if (limited && !pool->limit_warned && !pool_has_unreachable_job(pool)) {
+    if (limited && !pool->limit_warned && pool_submit_limit(pool) != NULL) {
         pool->limit_warned = true;
         engine_warn(effects, pool->holder,
                     mem_printf("pool '%s' has reached a submit limit: %s",

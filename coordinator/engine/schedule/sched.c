@@ -1,16 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* sched.c – giving out work: which trial runs where, and when to ask for more trials.
- * Owns fairness and prefetch. Knows sweeps' queues, and agents' room from placement.c.
+ * Owns fairness. Knows sweeps' queues, and agents' room from placement.c.
  * Does not know how work gets to an agent or what a sampler is.
  *
  * Fairness: the next free slot goes to the sweep with the highest priority, and of
  * those to the one that lacks most of its share (core/fair_share.h). When its sampler
  * has no point ready the slot waits for that: samplers that learn never have one in
  * stock, and would get no slot beside others. Among agents with room the emptiest is
- * taken. An agent may hold one prefetched attempt for each slot in use: it starts in
- * place of one of the same sweep that ends there, without asking. That would let a
- * sweep keep its slots for ever, so prefetching is done only while a single sweep has
- * work, and called back when a second one comes.
+ * taken.
  *
  * With `run.checkpoint: local` a trial goes on where its files are. It waits for that
  * agent, connected and free, up to one lease from the first moment it could have begun
@@ -222,6 +219,14 @@ void engine_assign_claimed(struct engine *engine,
     agent_reindex(agent);
 }
 
+void engine_assign_prefetched(struct engine *engine,
+                              struct trial *trial,
+                              struct agent *agent,
+                              struct effects *effects)
+{
+    assign(engine, trial, agent, 0, true, effects);
+}
+
 bool trial_is_in_budget(const struct trial *trial)
 {
     const struct sweep *sweep = trial->sweep;
@@ -263,9 +268,9 @@ static bool may_begin_elsewhere(struct engine *engine, struct trial *trial)
     return false;
 }
 
-/* The first queued trial of the sweep that may begin at the agent, or NULL. */
-static struct trial *
-queue_first_for(struct engine *engine, const struct sweep *sweep, struct agent *agent)
+struct trial *sweep_first_queued_for(struct engine *engine,
+                                     const struct sweep *sweep,
+                                     struct agent *agent)
 {
     LIST_FOREACH (node, &sweep->queue) {
         struct trial *trial = container_of(node, struct trial, queue_node);
@@ -500,135 +505,6 @@ place_servers(struct engine *engine, held_slots *held, struct effects *effects)
     }
 }
 
-/* ---- prefetching ---- */
-
-/* Not where the next trial depends on results, and not before one has finished: a sweep
- * that cannot work should stop with few begun.
- * Not above `parallel` either, where adopted attempts can bring it: prefetching hands
- * places on, so it would stay there. For that reason a trial that is to move to a
- * second node would never get a slot. */
-static bool may_prefetch(const struct engine *engine, const struct sweep *sweep)
-{
-    uint32_t parallel = sweep->spec->run.parallel;
-    return sweep->counts[TRIAL_FINISHED] > 0 && sweep->server == NULL
-           && engine->moves_waiting == 0 && !sweep->spec->sampler->learns
-           && !sweep_promotes(sweep) && sweep->spec->run.resources.gpus == 0
-           && sweep->spec->run.resources.nodes == 1
-           && (parallel == 0 || sweep->occupying <= parallel)
-           && !user_is_above(engine, sweep->user);
-}
-
-/* Attempts of the sweep that run at the agent, less those that wait there already. One
- * that waits takes over the room of whichever ends first, so all must need the same. */
-static uint32_t prefetch_room(const struct agent *agent, const struct sweep *sweep)
-{
-    uint32_t running = 0;
-    uint32_t waiting = 0;
-    const struct resources *need = sweep_next_needs(sweep);
-    LIST_FOREACH (node, &agent->attempts) {
-        const struct attempt *attempt = container_of(node, struct attempt, agent_node);
-        if (attempt->trial->sweep == sweep && !attempt->suspect) {
-            if (!same_needs(&attempt->revision->spec->run.resources, need)) {
-                return 0;
-            }
-            waiting += attempt->prefetch ? 1u : 0u;
-            running += attempt->prefetch ? 0u : 1u;
-        }
-    }
-    return running > waiting ? running - waiting : 0;
-}
-
-/* Only agents that changed since their last visit can have new prefetch room, unless
- * the sweep or its needs are different now. */
-static struct agent *next_to_prefetch(struct engine *engine, const struct sweep *sweep)
-{
-    const struct resources *need = sweep_next_needs(sweep);
-    if (list_is_empty(&sweep->queue) || !sweep_may_run(engine, sweep)) {
-        return NULL;
-    }
-    if (engine->prefetch_sweep != sweep->key
-        || !same_needs(&engine->prefetch_needs, need)) {
-        size_t pos = 0;
-        void *agent = NULL;
-        engine->prefetch_sweep = sweep->key;
-        engine->prefetch_needs = *need;
-        while (map_u64_next(&engine->peers, &pos, NULL, &agent)) {
-            agent_revisit(agent, VISIT_PREFETCH);
-        }
-    }
-    return engine_next_visit(engine, VISIT_PREFETCH);
-}
-
-/* Returns false if the agent has prefetch room that could not be filled now. */
-static bool prefetch_at(struct engine *engine,
-                        struct sweep *sweep,
-                        struct agent *agent,
-                        struct effects *effects)
-{
-    if (!agent_is_usable(agent) || agent_is_avoided(agent)
-        || agent->prefetched >= agent->slots || agent->used_slots > agent->slots) {
-        return true;
-    }
-    uint32_t room = prefetch_room(agent, sweep);
-    const struct resources *need = sweep_next_needs(sweep);
-    if (!agent_has_time(engine, agent, sweep, 2)) {
-        return true;
-    }
-    if (agent_rests(engine, agent, sweep)) {
-        return room == 0;
-    }
-    /* A trial that is given up instead may have paused the sweep. */
-    for (; room > 0 && sweep_may_run(engine, sweep); room--) {
-        struct trial *trial = queue_first_for(engine, sweep, agent);
-        /* A silent agent may return before this one has a free slot. */
-        if (trial == NULL || trial->live != NULL
-            || !same_needs(sweep_next_needs(sweep), need)) {
-            break;
-        }
-        assign(engine, trial, agent, 0, true, effects);
-    }
-    return room == 0;
-}
-
-static void
-fill_prefetch(struct engine *engine, struct sweep *sweep, struct effects *effects)
-{
-    AUTO_VEC VEC(struct agent *) unfilled = { 0 };
-    struct agent *agent = NULL;
-    bool local =
-        sweep->spec->run.checkpoint == CHECKPOINT_LOCAL
-        || (sweep->spec->run.checkpoint == CHECKPOINT_AUTO && !sweep->saves_in_home);
-    while ((agent = next_to_prefetch(engine, sweep)) != NULL) {
-        if (prefetch_at(engine, sweep, agent, effects)) {
-            continue;
-        }
-        /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
-        vec_push(&unfilled, agent);
-        /* Without local checkpoints the queue is the same for every agent. */
-        if (!local && queue_first_for(engine, sweep, agent) == NULL) {
-            break;
-        }
-    }
-    for (size_t i = 0; i < unfilled.len; i++) {
-        agent_revisit(unfilled.ptr[i], VISIT_PREFETCH);
-    }
-}
-
-void engine_recall_prefetched(struct engine *engine,
-                              const char *cause,
-                              struct effects *effects)
-{
-    const struct agent *agent = NULL;
-    while ((agent = engine_next_visit(engine, VISIT_RECALL)) != NULL) {
-        LIST_FOREACH (node, &agent->attempts) {
-            struct attempt *attempt = container_of(node, struct attempt, agent_node);
-            if (attempt->prefetch && attempt->stop == STOP_NONE) {
-                engine_stop_attempt(engine, attempt, STOP_RECALLED, cause, effects);
-            }
-        }
-    }
-}
-
 /* ---- asking for more trials ---- */
 
 /* Trials the sweep should have queued: room that waits, and for samplers that do not
@@ -719,14 +595,8 @@ void engine_dispatch(struct engine *engine, struct effects *effects)
     engine_place_gpu_waiters(engine, effects);
     fill_slots(engine, effects);
     engine_drain_late(engine, effects);
-    struct sweep *sweep = engine_worker(engine);
-    size_t with_work = engine->works;
-    engine_keep_room(engine, with_work < 2);
-    if (sweep != NULL && may_prefetch(engine, sweep)) {
-        fill_prefetch(engine, sweep, effects);
-    } else if (with_work > 1) {
-        engine_recall_prefetched(engine, "another sweep wants the slot", effects);
-    }
+    engine_keep_room(engine, engine->works < 2);
+    engine_prefetch(engine, effects);
     each_wanting(engine, true, ask_sampler, effects);
     ask_for_promised(engine, effects);
     forget_promises(engine);

@@ -372,10 +372,14 @@ void engine_assign(struct engine *engine,
                    struct agent *agent,
                    uint64_t gpus,
                    struct effects *effects);
-/* Recalls the attempts that were prefetched by agents and have not started. */
-void engine_recall_prefetched(struct engine *engine,
-                              const char *cause,
+void engine_assign_prefetched(struct engine *engine,
+                              struct trial *trial,
+                              struct agent *agent,
                               struct effects *effects);
+/* The first queued trial of the sweep that may begin at the agent, or NULL. */
+struct trial *sweep_first_queued_for(struct engine *engine,
+                                     const struct sweep *sweep,
+                                     struct agent *agent);
 /* Sends the attempt to its agent, preceded by the sweep's file once per connection. */
 void engine_send_assign(struct attempt *attempt, struct effects *effects);
 /* Resends that file to the attempt's agent before its next attempt of the sweep,
@@ -387,5 +391,14 @@ bool trial_is_in_budget(const struct trial *trial);
 struct agent *trial_holder(const struct trial *trial);
 /* Makes the engine check its queues again by `until`. */
 void engine_wait(struct engine *engine, struct mono until);
+
+/* ---- prefetch.c: attempts that wait at their agents. */
+
+/* Prefetches and recalls, after the free slots have been filled. */
+void engine_prefetch(struct engine *engine, struct effects *effects);
+/* Recalls the attempts that were prefetched by agents and have not started. */
+void engine_recall_prefetched(struct engine *engine,
+                              const char *cause,
+                              struct effects *effects);
 
 #endif

@@ -239,7 +239,7 @@ static void drop_unused(struct engine *engine,
     for (size_t k = 0; k < taken_len; k++) {
         const char *name = taken[k].asked->params[0].name;
         int32_t i = space_find(space, name);
-        if (taken[k].attempt != attempt->number
+        if (taken[k].attempt < attempt->number
             && (i < 0 || space_is_on_request(space, (size_t)i))) {
             notes[len] =
                 (struct rec_note){ .kind = NOTE_TAKEN, .name = name, .value = "" };

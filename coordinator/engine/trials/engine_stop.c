@@ -690,7 +690,7 @@ static void ask_finished(const struct asking *asking, const struct sweep *sweep)
     for (size_t k = 0; k < stopping->all_finished.len; k++) {
         const struct trial *trial =
             sweep->trials.ptr[stopping->all_finished.ptr[k].number];
-        struct curve_part only = { .attempt = trial->attempts, .upto = INT64_MAX };
+        struct curve_part only = { .attempt = trial->newest, .upto = INT64_MAX };
         size_t first = next;
         while (next < stopping->finished_parts.len
                && stopping->finished_parts.ptr[next].trial == trial->number) {

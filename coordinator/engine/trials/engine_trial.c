@@ -95,7 +95,7 @@ static void keep_started(struct engine *engine,
             ? trial_fresh_cause(trial)
             : NULL;
     engine_emit(engine, effects, &record);
-    if (trial->attempts > 1 && !report->started.resumed) {
+    if (trial->newest > 1 && !report->started.resumed) {
         kept_files_drop_saves(engine, trial, effects);
     }
 }
@@ -698,7 +698,7 @@ static void take_superseded(struct engine *engine,
         keep_points(engine, trial, report->key,
                     points_from(report, 0,
                                 report->first_seq + (report->has_started ? 1u : 0u),
-                                report->key.attempt != trial->attempts),
+                                report->key.attempt != trial->newest),
                     effects);
     }
     engine_take_late_files(engine, trial, report, effects);
@@ -752,13 +752,13 @@ void engine_on_report(struct engine *engine,
     uint64_t last = report->first_seq + len - 1;
     struct trial *trial = engine_trial(engine, report->key);
     struct msg_ack ack = { .key = report->key, .seq = last };
-    if (trial == NULL || report->key.attempt == 0
-        || report->key.attempt > trial->attempts) {
+    if (trial == NULL || !trial_has_attempt(trial, report->key.attempt)) {
         send_ack(effects, event->peer, ack);
         return;
     }
     struct attempt *live = trial->live;
     if (!attempt_is_agents(live, agent, report->key)) {
+        trial_bar_return(trial, report->key.attempt);
         take_superseded(engine, trial, report, effects);
         engine_posted_reported(engine, report, effects);
         ack.drop_checkpoint = checkpoint_is_over(trial, agent);

@@ -62,6 +62,27 @@ static void print_step(const struct attempt *attempt, struct strbuf *out)
     }
 }
 
+static struct strbuf line_about(const struct trial *trial)
+{
+    const struct sweep *sweep = trial->sweep;
+    struct strbuf line = STRBUF_INIT(CAUSE_BYTES_MAX);
+    strbuf_addf(&line, "trial %u", run_of_number(trial->number).trial);
+    /* These share their output with other sweeps. */
+    if (sweep->holder == 0 || sweep->is_adopted || sweep->cell != NULL) {
+        strbuf_addf(&line, " of '%s'", text_or(sweep->cell, sweep->spec->name));
+    }
+    return line;
+}
+
+static void
+notify(const struct trial *trial, struct strbuf *line, struct effects *effects)
+{
+    struct effect effect = { .kind = FX_NOTICE,
+                             .holder = trial->sweep->holder,
+                             .as.warning = strbuf_take(line) };
+    vec_push(&effects->list, effect);
+}
+
 void interruption_report(const struct engine *engine,
                          const struct attempt *attempt,
                          const struct rec_ended *ended,
@@ -69,7 +90,6 @@ void interruption_report(const struct engine *engine,
                          struct effects *effects)
 {
     const struct trial *trial = attempt->trial;
-    const struct sweep *sweep = trial->sweep;
     const struct agent *agent = attempt->agent;
     const struct pool_job *job = pools_job(&engine->pools, agent->job, NULL);
     const char *event = event_of(agent, ended, cause);
@@ -78,12 +98,7 @@ void interruption_report(const struct engine *engine,
         || is_intended(engine, attempt, job)) {
         return;
     }
-    struct strbuf line = STRBUF_INIT(CAUSE_BYTES_MAX);
-    strbuf_addf(&line, "trial %u", run_of_number(trial->number).trial);
-    /* These share their output with other sweeps. */
-    if (sweep->holder == 0 || sweep->is_adopted || sweep->cell != NULL) {
-        strbuf_addf(&line, " of '%s'", text_or(sweep->cell, sweep->spec->name));
-    }
+    struct strbuf line = line_about(trial);
     if (job != NULL && job->id != NULL && job->id[0] != '\0') {
         strbuf_addf(&line, ": job %s %s", job->id, event);
     } else {
@@ -92,8 +107,13 @@ void interruption_report(const struct engine *engine,
     }
     print_step(attempt, &line);
     strbuf_addf(&line, "; %s", sequel_of(trial, ended));
-    struct effect effect = { .kind = FX_NOTICE,
-                             .holder = sweep->holder,
-                             .as.warning = strbuf_take(&line) };
-    vec_push(&effects->list, effect);
+    notify(trial, &line, effects);
+}
+
+void interruption_report_return(const struct attempt *attempt, struct effects *effects)
+{
+    struct strbuf line = line_about(attempt->trial);
+    strbuf_addf(&line, ": %s is back and further ahead, so the trial continues there",
+                attempt->agent->host);
+    notify(attempt->trial, &line, effects);
 }

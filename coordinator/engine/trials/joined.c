@@ -22,6 +22,30 @@ static struct joined *result_at(struct joined *joined, size_t i)
     return i == 0 ? joined : &joined->more[i - 1];
 }
 
+/* Replaces what a shallow copy shares with its original. */
+static void clone_parts(struct joined *joined)
+{
+    vec_unshare(&joined->parts);
+    for (size_t i = 0; i < joined->parts.len; i++) {
+        vec_unshare(&joined->parts.ptr[i].best);
+        vec_unshare(&joined->parts.ptr[i].recent);
+    }
+}
+
+struct joined *joined_clone(const struct joined *joined)
+{
+    if (joined == NULL) {
+        return NULL;
+    }
+    struct joined *clone = mem_dup(joined, sizeof *joined);
+    clone->more = mem_dup(joined->more, joined->more_len * sizeof *joined->more);
+    clone->waits = false;
+    for (size_t i = 0; i <= clone->more_len; i++) {
+        clone_parts(result_at(clone, i));
+    }
+    return clone;
+}
+
 static void free_parts(struct joined *joined)
 {
     for (size_t i = 0; i < joined->parts.len; i++) {

@@ -99,7 +99,8 @@ struct joined {
 
 /* more: results that are gathered besides the objective. */
 struct joined *joined_create(size_t more);
-/* NULL allowed. */
+/* NULL allowed, here and below. */
+struct joined *joined_clone(const struct joined *joined);
 void joined_destroy(struct joined *joined);
 
 /* Sets keeps_best for all results. */

@@ -268,11 +268,11 @@ static void drop_earlier_attempts(struct engine *engine,
                                   struct effects *effects)
 {
     const struct sweep_spec *spec = trial->sweep->spec;
-    if (trial->attempts > 1
+    if (trial->newest > 1
         && (spec->run.checkpoint == CHECKPOINT_AUTO || spec->population != NULL)
         && (trial->state == TRIAL_FINISHED || trial->state == TRIAL_PRUNED)) {
-        drop_files(engine, trial, WORK_FILES_PATTERN, trial->attempts, effects);
-        drop_files(engine, trial, CHECKPOINT_FILES_PATTERN, trial->attempts, effects);
+        drop_files(engine, trial, WORK_FILES_PATTERN, trial->newest, effects);
+        drop_files(engine, trial, CHECKPOINT_FILES_PATTERN, trial->newest, effects);
     }
 }
 

@@ -399,6 +399,8 @@ void interruption_report(const struct engine *engine,
                          const struct rec_ended *ended,
                          const char *cause,
                          struct effects *effects);
+/* A lost attempt continues after all. */
+void interruption_report_return(const struct attempt *attempt, struct effects *effects);
 
 /* ---- continuation.c: whether an attempt continues its trial's curve. */
 

@@ -77,24 +77,6 @@ static void test_a_delivery_is_asked_for_until_it_is_accepted(void **state)
     pool_rig_fini(&rig);
 }
 
-static void test_one_grace_for_each_loss(void **state)
-{
-    UNUSED(state);
-    struct pool_rig rig;
-    begin(&rig);
-    struct pool_job *job = pool_rig_job(&rig, 1);
-    struct mono now = mono_from_ms(rig.now_ms);
-    for (int loss = 0; loss < 2; loss++) {
-        assert_false(pool_job_gets_grace(job, mono_add_ms(now, POOL_REPLACE_MS)));
-        assert_true(pool_job_gets_grace(job, now));
-        assert_false(pool_job_gets_grace(job, now));
-        pool_rig_agent(&rig, 1, true, true);
-        assert_false(pool_job_gets_grace(job, now));
-        pool_rig_agent(&rig, 1, false, false);
-    }
-    pool_rig_fini(&rig);
-}
-
 static void test_a_command_waits_only_so_long_for_a_host(void **state)
 {
     UNUSED(state);
@@ -129,7 +111,6 @@ int main(void)
         TEST(test_silence_counts_from_the_end_of_an_outage),
         TEST(test_which_ends_need_another_job),
         TEST(test_a_delivery_is_asked_for_until_it_is_accepted),
-        TEST(test_one_grace_for_each_loss),
         TEST(test_a_command_waits_only_so_long_for_a_host),
         TEST(test_a_delivery_that_dies_before_it_connects),
     };
