@@ -397,6 +397,14 @@ uint64_t blob_part_have(const struct blob_part *part)
     return part->have;
 }
 
+bool blob_part_read(const struct blob_part *part,
+                    uint64_t offset,
+                    void *bytes,
+                    size_t n)
+{
+    return pread(part->fd, bytes, n, (off_t)offset) == (ssize_t)n;
+}
+
 static enum err_code
 write_at(int fd, uint64_t offset, const char *bytes, size_t n, struct err *err)
 {

@@ -101,6 +101,11 @@ enum err_code blob_part_open(const char *dir,
                              struct err *err) MUST_USE;
 /* Bytes that need not be sent (again); equal to the size when all are there. */
 uint64_t blob_part_have(const struct blob_part *part);
+/* False unless all of these bytes are there. */
+bool blob_part_read(const struct blob_part *part,
+                    uint64_t offset,
+                    void *bytes,
+                    size_t n);
 /* Bytes for [offset, offset + n). What is there already is skipped; a gap or an end
  * beyond the size is ERR_INVALID. */
 enum err_code blob_part_write(struct blob_part *part,

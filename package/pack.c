@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "base/sys/clock.h"
 #include "base/sys/fsx.h"
+#include "package/reuse.h"
 #include "package/scan.h"
 #include "package/show.h"
 #include "package/tar.h"
@@ -178,6 +179,17 @@ static enum err_code put_own(struct packer *p, const struct package_filter *filt
                : code;
 }
 
+static enum err_code put_index(struct packer *p, const struct package_filter *filter)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SIZE_MAX);
+    if (filter == NULL || !filter->is_sent
+        || p->scan.content_bytes < PACKAGE_INDEX_FROM_BYTES) {
+        return ERR_OK;
+    }
+    package_index_print(&p->scan, &text);
+    return put_text(p, PACKAGE_INDEX_FILE, &text);
+}
+
 static void
 count_private(const struct scan *scan, const char *folder, struct package_info *info)
 {
@@ -192,13 +204,11 @@ count_private(const struct scan *scan, const char *folder, struct package_info *
 
 static enum err_code put_all(struct packer *p, const struct package_filter *filter)
 {
-    for (size_t i = 0; i < p->scan.entries.len; i++) {
-        enum err_code code = put_entry(p, &p->scan.entries.ptr[i]);
-        if (code != ERR_OK) {
-            return code;
-        }
+    enum err_code code = put_index(p, filter);
+    for (size_t i = 0; code == ERR_OK && i < p->scan.entries.len; i++) {
+        code = put_entry(p, &p->scan.entries.ptr[i]);
     }
-    enum err_code code = look_again(p);
+    code = code == ERR_OK ? look_again(p) : code;
     code = code == ERR_OK ? put_own(p, filter) : code;
     if (code != ERR_OK) {
         return code;

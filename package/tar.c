@@ -90,6 +90,17 @@ static void add_long(struct strbuf *out, char type, const char *text)
     add_zeros(out, tar_padding(len));
 }
 
+bool tar_header_is_of(const char block[TAR_BLOCK], const char *name, uint64_t *size_out)
+{
+    struct header header;
+    memcpy(&header, block, sizeof header);
+    *size_out = 0;
+    for (size_t i = 0; i < sizeof header.size - 1; i++) {
+        *size_out = *size_out * 8 + (uint64_t)(header.size[i] & 7);
+    }
+    return strncmp(header.name, name, sizeof header.name) == 0;
+}
+
 size_t tar_padding(uint64_t size)
 {
     return (size_t)((TAR_BLOCK - size % TAR_BLOCK) % TAR_BLOCK);

@@ -16,6 +16,10 @@
 
 /* What stands in front of the entry's content. */
 void tar_add_header(struct strbuf *out, const struct scan_entry *entry);
+/* Whether the block is the header of a file with this short name, and its size. */
+bool tar_header_is_of(const char block[TAR_BLOCK],
+                      const char *name,
+                      uint64_t *size_out);
 /* Zero bytes behind a content of that size. */
 size_t tar_padding(uint64_t size);
 

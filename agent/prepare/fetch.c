@@ -5,6 +5,9 @@
  *   (pool)            ▲        (pool)  │       (pool)  │ other bytes came
  *                     └────────────────┴──────────────┘
  *
+ * With earlier packages, only the ranges that package/reuse.h cannot fill are
+ * requested.
+ *
  * Owns: the bytes that have come and are not written. Knows: core_fetch.c says what to
  * ask for, blob_part keeps what there is. Does not know: what the file is for. */
 #include "agent/prepare/fetch.h"
@@ -18,6 +21,7 @@
 #include "base/strbuf.h"
 #include "base/sys/clock.h"
 #include "base/sys/log.h"
+#include "package/reuse.h"
 
 struct fetch {
     struct list_node node; /* in fetcher.list */
@@ -25,6 +29,7 @@ struct fetch {
     struct blob_hash hash;
     uint64_t size;
     char *dir;
+    char *earlier_dir, *earlier_tree;
     fetch_done_fn done;
     void *ctx;
 
@@ -38,7 +43,9 @@ struct fetch {
     bool stopped;
     struct err failure; /* said by the coordinator */
 
-    struct blob_part *part; /* the pool's while `busy` */
+    struct blob_part *part;      /* the pool's while `busy` */
+    struct package_reuse *reuse; /* the same; NULL: everything is downloaded */
+    uint64_t until;              /* the end of the range that is being downloaded */
     uv_work_t work;
     bool busy;
     void (*run)(struct fetch *fetch);
@@ -64,6 +71,9 @@ static void finish(struct fetch *fetch, enum err_code code, const struct err *er
     fetch->done(fetch->ctx, code, &copy);
     strbuf_fini(&fetch->coming);
     strbuf_fini(&fetch->writing);
+    package_reuse_destroy(fetch->reuse);
+    mem_free(fetch->earlier_dir);
+    mem_free(fetch->earlier_tree);
     mem_free(fetch->dir);
     mem_free(fetch);
 }
@@ -145,6 +155,20 @@ static void after_write(struct fetch *fetch)
     go_on(fetch);
 }
 
+static void run_reuse(struct fetch *fetch)
+{
+    fetch->until = fetch->reuse != NULL
+                       ? package_reuse_advance(fetch->reuse, fetch->part, fetch->size)
+                       : fetch->size;
+}
+
+static void begin_range(struct fetch *fetch)
+{
+    fetch->written = blob_part_have(fetch->part);
+    fetch_flow_init(&fetch->flow, fetch->until, fetch->written);
+    go_on(fetch);
+}
+
 static void run_finish(struct fetch *fetch)
 {
     enum err_code code = blob_part_finish(fetch->part, &fetch->err);
@@ -161,9 +185,8 @@ static void after_finish(struct fetch *fetch)
         finish(fetch, ERR_OK, &none);
         return;
     }
-    fetch->written = 0; /* it was damaged: once more */
-    fetch_flow_init(&fetch->flow, fetch->size, 0);
-    go_on(fetch);
+    fetch->until = fetch->size; /* it was damaged, perhaps by a reused file */
+    begin_range(fetch);
 }
 
 /* Does what can be done now; nothing runs on the pool. */
@@ -176,6 +199,8 @@ static void go_on(struct fetch *fetch)
         job(fetch, run_write, after_write);
     } else if (fetch->written == fetch->size) {
         job(fetch, run_finish, after_finish);
+    } else if (fetch->written == fetch->until) {
+        job(fetch, run_reuse, begin_range);
     }
     ask(fetch);
 }
@@ -189,6 +214,12 @@ static void run_open(struct fetch *fetch)
                                         &fetch->part, &fetch->err);
     if (code == ERR_EXISTS) {
         fetch->err = (struct err){ 0 };
+    } else if (code == ERR_OK) {
+        if (fetch->earlier_tree != NULL && fetch->size > PACKAGE_INDEX_FROM_BYTES) {
+            fetch->reuse =
+                package_reuse_create(fetch->earlier_dir, fetch->earlier_tree);
+        }
+        run_reuse(fetch);
     }
 }
 
@@ -200,9 +231,7 @@ static void after_open(struct fetch *fetch)
         return;
     }
     fetch->asking = true;
-    fetch->written = blob_part_have(fetch->part);
-    fetch_flow_init(&fetch->flow, fetch->size, fetch->written);
-    go_on(fetch);
+    begin_range(fetch);
 }
 
 struct fetch *fetch_start(const struct fetch_config *config)
@@ -212,6 +241,8 @@ struct fetch *fetch_start(const struct fetch_config *config)
     fetch->hash = config->hash;
     fetch->size = config->size;
     fetch->dir = mem_strdup(config->dir);
+    fetch->earlier_dir = mem_strdup(config->earlier_dir);
+    fetch->earlier_tree = mem_strdup(config->earlier_tree);
     fetch->done = config->done;
     fetch->ctx = config->ctx;
     list_add_tail(&fetch->fetcher->list, &fetch->node);

@@ -48,6 +48,9 @@ struct fetch_config {
     struct blob_hash hash;
     uint64_t size;
     const char *dir; /* copied; made if absent */
+    /* Where earlier packages are, as for package_reuse_create; copied. NULL: nowhere.
+     */
+    const char *earlier_dir, *earlier_tree;
     fetch_done_fn done;
     void *ctx;
 };

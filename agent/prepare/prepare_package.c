@@ -242,10 +242,14 @@ static void on_look(struct preparation *prep)
 static void fetch_begin(struct package_work *work)
 {
     AUTO_FREE char *blobs = fsx_path_join(work->entry.dir, PACKAGE);
+    const struct package_ops *ops = work->request.ops;
+    AUTO_FREE char *entries = fsx_path_join(work->prep->preparer->cache_dir, ops->kind);
     struct fetch_config config = { .fetcher = &work->prep->preparer->fetcher,
                                    .hash = work->request.blob,
                                    .size = work->request.blob_bytes,
                                    .dir = blobs,
+                                   .earlier_dir = entries,
+                                   .earlier_tree = ops->tree,
                                    .done = on_fetched,
                                    .ctx = work };
     work->fetch = fetch_start(&config);

@@ -13,6 +13,7 @@ struct preparation;
 /* `dir` is the entry's directory. */
 struct package_ops {
     const char *kind; /* of cache entries */
+    const char *tree; /* in an entry: files that later packages may reuse; NULL: none */
     /* A modified entry is replaced without waiting for the programs that use it. */
     bool replaces_in_use;
     /* On the thread pool: makes the entry from the blob's file, which it may move.

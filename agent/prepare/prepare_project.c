@@ -102,6 +102,7 @@ static enum err_code check_size(const struct sweep_file *sweep, struct err *err)
 static void fetch_project(struct preparation *prep)
 {
     static const struct package_ops ops = { .kind = "projects",
+                                            .tree = TREE,
                                             .install = install,
                                             .is_intact = is_intact,
                                             .done = on_cached };
