@@ -280,6 +280,13 @@ static void check_environment(const struct local_run_config *config, const char 
         shell_environment_record(config->home, id, config->request.spec,
                                  config->workers.pool);
     }
+    const struct start_request *request = &config->request;
+    if (request->file != NULL && request->spec != NULL) {
+        shell_environment_warn_unsent(
+            request->file, request->spec,
+            request->place != NULL ? request->place->first_pool : config->workers.pool,
+            output_say);
+    }
 }
 
 /* `sweep` is as local_sweep_open gives it. Returns whether it has work to do. */

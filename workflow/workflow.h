@@ -194,8 +194,8 @@ struct call_step {
     json_t *record;   /* its element of `steps` in docs/reference/json.md */
     json_t *progress; /* the last response to `progress`; NULL: none */
     uint64_t trials;  /* its budget; 0: unknown */
-    /* private */
     struct resolved_step resolved; /* until it has finished */
+    /* private */
     struct check_thread *check;
     struct mono started, poll_at, probe_at;
     unsigned retries;

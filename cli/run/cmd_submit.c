@@ -159,6 +159,8 @@ static enum err_code submit(const struct opts *opts,
     }
     const struct start_request request = start_request_of(&file, spec, &matrix);
     pool_warn_of_settings(request.spec, NULL, output_say);
+    shell_environment_warn_unsent(&file, request.spec, neighbour->launch.pool,
+                                  output_say);
     *total_out = start_request_trials(&request);
     struct ev_submit event = spec_file_submit(&file, opt_given(opts, OPT_NEW));
     event.reserve = neighbour->exists && !neighbour->is_joined;

@@ -34,6 +34,7 @@ struct runner {
     struct progress workers_progress; /* only cleared, on their thread */
     bool is_attached;                 /* they are running */
     bool has_workers;                 /* … with an agent or a pool */
+    bool has_warned_of_environment;
     bool was_connected;
     bool is_lost;     /* … and that has been reported */
     bool must_detach; /* as soon as a step runs */
@@ -292,6 +293,13 @@ static enum err_code on_tick(void *ctx, struct err *err)
 static void on_changed(void *ctx, const struct call_step *step)
 {
     struct runner *self = ctx;
+    const struct resolved_step *resolved = &step->resolved;
+    if (step->state == STEP_RUNNING && resolved->spec != NULL
+        && !self->has_warned_of_environment) {
+        progress_clear(&self->progress);
+        self->has_warned_of_environment = shell_environment_warn_unsent(
+            &resolved->file, resolved->spec, self->config.workers.pool, output_say);
+    }
     view_step(&self->progress, &self->call, step);
 }
 

@@ -28,11 +28,12 @@ static const char *active_prefix(void)
 
 /* Conda activates its base environment at every login, and the `activate` script of a
  * moved venv still names its old directory. */
-static bool is_chosen_by_user(void)
+const char *shell_environment_chosen(void)
 {
-    return active_prefix() != NULL && fsx_is_dir(active_prefix())
-           && (environ_nonempty("VIRTUAL_ENV") != NULL
-               || strcmp(environ_or("CONDA_DEFAULT_ENV", ""), "base") != 0);
+    bool is_chosen = active_prefix() != NULL && fsx_is_dir(active_prefix())
+                     && (environ_nonempty("VIRTUAL_ENV") != NULL
+                         || strcmp(environ_or("CONDA_DEFAULT_ENV", ""), "base") != 0);
+    return is_chosen ? active_prefix() : NULL;
 }
 
 /* Owned; NULL unless the word is found in PATH. */
@@ -154,7 +155,7 @@ void shell_environment_restore(const char *home, const char *key, warn_fn *warn)
             warn("using PYTHONPATH=%s, as the earlier trials did", own);
         }
     }
-    if (prefix == NULL || is_chosen_by_user()
+    if (prefix == NULL || shell_environment_chosen() != NULL
         || strcmp(prefix, text_or(active_prefix(), "")) == 0) {
         return;
     }

@@ -8,7 +8,11 @@
 #include "base/base.h"
 #include "base/warn.h"
 
+struct spec_file;
 struct sweep_spec;
+
+/* The directory of the environment that the user has activated; NULL: none. */
+const char *shell_environment_chosen(void);
 
 /* Does nothing if the key has a record, or if the sweep sets up its own environment.
  * `spec` is NULL for a workflow. `pool` is the text of --pool, or NULL. */
@@ -25,5 +29,12 @@ void shell_environment_restore(const char *home, const char *key, warn_fn *warn)
 /* A warning if trials would now get another program or environment (owned); else NULL.
  */
 char *shell_environment_warning(const char *home, const char *key) MUST_USE;
+
+/* Warns if the command uses that environment, and a pool's hosts will not have it.
+ * `pool_text` is as for shell_environment_record. Returns whether it did. */
+bool shell_environment_warn_unsent(const struct spec_file *file,
+                                   const struct sweep_spec *spec,
+                                   const char *pool_text,
+                                   warn_fn *warn);
 
 #endif

@@ -146,6 +146,34 @@ def resume_keeps_the_environment(lab):
     equal(lab.lines("used"), [lab.path(name) for name in ("first", "first", "first", "other")])
 
 
+def environment_that_stays_behind_is_named(lab):
+    """The pool has no shared files. It submits no job, since only the warning matters."""
+    env = activated(lab, "venv")
+    site = lab.write("site", "#!/bin/sh\n[ $1 = describe ] && echo features\n")
+    os.chmod(site, 0o755)
+    _, endpoint = lab.coordinator()
+    python = "python3 train.py"
+    for number, (command, files, more, says) in enumerate([
+            (python, [], "", "list its packages in requirements.txt"),
+            (python, ["requirements.txt", "uv.lock"], "", "`uv run`"),
+            (python, ["environment.yml"], "", "`{conda_env: environment.yml}`"),
+            ("sh python.sh", ["requirements.txt"], "", ": set project.env to `{python_env"),
+            ("sh train.sh", [], "", None),
+            ("sh activates.sh", [], "", None),
+            ("uv run " + python, ["uv.lock"], "", None),
+            (python, [], "project: {env: system}", None),
+            (python, [], f"pools: [{{kind: {site}, before: module load torch}}]", None)]):
+        for name, text in {"train.py": "", "train.sh": "# no python3\necho value=1\n",
+                           "python.sh": f"exec {python}\n",
+                           "activates.sh": f". ~/env/bin/activate\n{python}\n",
+                           **dict.fromkeys(files, "")}.items():
+            lab.write(f"{number}/{name}", text)
+        pools = "" if "pools" in more else f"pools: [{{kind: {site}}}]\n"
+        sweep = lab.write(f"{number}/s.yaml", SWEEP.replace("sh train.sh", command) + pools + more)
+        err = lab.winnow("submit", sweep, "--new", "--connect", endpoint, env=env).err
+        assert says in err if says else "active environment" not in err, (command, err)
+
+
 def moved_project_keeps_its_environment(lab):
     for name in ("VIRTUAL_ENV", "CONDA_PREFIX", "PYTHONPATH"):
         lab.env.pop(name, None)
@@ -188,4 +216,4 @@ def edits_of_a_snapshot_are_named(lab):
 main(moved_project_keeps_its_checkpoints, copy_continues_in_its_own_directory,
      copy_leaves_shared_checkpoints_alone, copy_leaves_coordinator_and_jobs_alone,
      purge_spares_a_home_in_use, resume_keeps_the_environment, moved_project_keeps_its_environment,
-     edits_of_a_snapshot_are_named)
+     environment_that_stays_behind_is_named, edits_of_a_snapshot_are_named)
