@@ -37,6 +37,7 @@ static unsigned read_features(struct str words)
                 { "default_time", POOL_HAS_DEFAULT_TIME },
                 { "check", POOL_CHECKS_REQUESTS },
                 { "steps", POOL_RUNS_STEPS },
+                { "secrets", POOL_SENDS_SECRETS },
                 { "whole_nodes", POOL_FILLS_NODES } };
     unsigned features = POOL_IS_DESCRIBED;
     for (size_t i = 0; i < ARRAY_LEN(all); i++) {

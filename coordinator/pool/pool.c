@@ -26,6 +26,7 @@ static void job_destroy(struct pool_job *job)
 
 static void pool_destroy(struct pool *pool)
 {
+    pool_forget_secrets(pool);
     vec_destroy_all(&pool->jobs, job_destroy);
     vec_destroy_all(&pool->excluded, mem_free);
     vec_fini(&pool->suspected);
@@ -172,6 +173,7 @@ apply_pool(struct pools *pools, const struct record *record, struct err *err)
         pool->stopped = mem_strdup(record->cause != NULL ? record->cause : "stopped");
     }
     pool->fails = 0;
+    pool_forget_secrets(pool);
     vec_destroy_all(&pool->excluded, mem_free);
     mem_free(mem_take(&pool->limit));
     pool->not_before = (struct mono){ 0 };
@@ -301,7 +303,8 @@ static bool is_made_for(const struct pool_job *job, const struct pool_need *need
 static bool serves(const struct pool *pool, const struct pool_need *need)
 {
     return !pool->is_frozen && pool->group == need->group
-           && (pool->sweep == 0 || pool->sweep == need->sweep);
+           && (pool->sweep == 0 || pool->sweep == need->sweep)
+           && pool_missing_secret(pool, need->secrets, need->secrets_len) == NULL;
 }
 
 static uint32_t slots_of(const struct pool_job *job)

@@ -98,6 +98,12 @@ struct pool_job {
     bool outage_warned; /* set by the caller, until its agent is back */
     /* Its agent first connected during this call, so the response may be stale. */
     bool started_during_call;
+    size_t secrets_len; /* it was submitted for so many of the pool's first secrets */
+};
+
+struct pool_secret {
+    char *name;
+    uint32_t misses; /* jobs that lacked it since an agent of the pool last had it */
 };
 
 struct pool {
@@ -117,6 +123,7 @@ struct pool {
     bool unused;            /* set by the caller: no sweep file defines it any more */
     bool is_frozen;         /* … no command is there to make its calls */
     bool is_unattended;     /* … nobody is there to restart it after it has stopped */
+    bool is_of_command;     /* … its calls have a command's environment */
     bool trials_wait;       /* … some wait for the agent that has their checkpoints */
     uint64_t group;         /* … it serves the needs of this group */
     bool avoids_drained;    /* its last `ask` excluded hosts that a user has drained */
@@ -138,7 +145,8 @@ struct pool {
     int64_t limit_ms;     /* the current wait at that limit */
     bool limit_warned;    /* set by the caller */
     VEC(char *) excluded; /* nodes that new jobs avoid; see pool_exclude.c */
-    VEC(const char *) suspected; /* set by the caller: they avoid these for now */
+    VEC(const char *) suspected;     /* set by the caller: they avoid these for now */
+    VEC(struct pool_secret) secrets; /* of its sweeps; see pool_secrets.c */
 };
 
 struct pools {
@@ -173,6 +181,8 @@ struct pool_need {
     uint64_t memory_bytes;
     uint32_t nodes; /* machines that one trial spans */
     uint64_t trials;
+    char *const *secrets; /* the sweep's */
+    size_t secrets_len;
 };
 
 struct resources;
@@ -284,6 +294,21 @@ void pool_call_destroy(struct pool_call *call);
 void pool_job_name(const char *home_id, uint32_t number, char out[POOL_JOB_NAME_SIZE]);
 /* The number of a job of that home; 0: it is none. */
 uint32_t pool_job_number(const char *name, const char *home_id);
+
+/* ---- pool_secrets.c: a pool submits no more jobs for a sweep once they keep lacking
+ * one of its secrets. That is not recorded, and any change to the pool undoes it. */
+
+void pool_add_secrets(struct pool *pool, char *const *names, size_t len);
+void pool_forget_secrets(struct pool *pool);
+/* Call it before pool_job_seen. `variables` are those of the job's connected agent. */
+void pool_see_variables(struct pool *pool,
+                        const struct pool_job *job,
+                        const char *variables);
+/* The first of these that its jobs keep lacking; NULL: none. */
+const char *
+pool_missing_secret(const struct pool *pool, char *const *names, size_t len);
+/* How its jobs can get the secret; owned. */
+char *pool_secret_advice(const struct pool *pool, const char *name) MUST_USE;
 
 /* ---- pool_exclude.c: keeps a pool's new jobs off nodes on which trials keep failing.
  * The list is not recorded, and any change to the pool empties it. Pure. */

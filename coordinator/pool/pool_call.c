@@ -88,6 +88,18 @@ static void put_excluded(struct pool_call *call, const struct pool *pool)
     }
 }
 
+/* Only the names. The variables of `winnow coordinator` are not for its users. */
+static void put_secrets(struct pool_call *call, const struct pool *pool)
+{
+    AUTO_STRBUF struct strbuf names = STRBUF_INIT(POOL_OPTION_BYTES_MAX);
+    for (size_t i = 0; pool->is_of_command && i < pool->secrets.len; i++) {
+        strbuf_addf(&names, "%s%s", i > 0 ? "," : "", pool->secrets.ptr[i].name);
+    }
+    if (names.len > 0) {
+        vec_push(&call->env, mem_printf("WINNOW_SECRETS=%s", strbuf_cstr(&names)));
+    }
+}
+
 static void put_names(struct pool_call *call, struct pool *pool, const char *home_id)
 {
     char name[POOL_JOB_NAME_SIZE];
@@ -141,6 +153,7 @@ struct pool_call *pool_call_make(struct pool *pool,
     if (job != NULL) {
         put_job(made, pool->spec, job, home_id);
         put_excluded(made, pool);
+        put_secrets(made, pool);
     } else {
         put_names(made, pool, home_id);
     }

@@ -64,6 +64,7 @@ enum pool_feature {
     POOL_CHECKS_REQUESTS = 1u << 5,
     POOL_RUNS_STEPS = 1u << 6,
     POOL_FILLS_NODES = 1u << 7,
+    POOL_SENDS_SECRETS = 1u << 8,
 };
 /* For programs without that call, which earlier releases told apart by their names. */
 unsigned pool_features_by_name(const char *kind);

@@ -121,11 +121,21 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
 /* Decides only where no agent is at work. */
 bool why_jobs(const struct asking *ask)
 {
+    const struct sweep_spec *spec = ask->sweep->spec;
     size_t before = ask->out->reasons.len;
     for (size_t i = 0; i < ask->engine->pools.list.len; i++) {
         const struct pool *pool = ask->engine->pools.list.ptr[i];
-        if (engine_pool_serves(ask->engine, pool, ask->sweep->key)) {
+        const char *name = pool_missing_secret(pool, spec->secrets, spec->secrets_len);
+        if (!engine_pool_serves(ask->engine, pool, ask->sweep->key)) {
+            continue;
+        }
+        if (name == NULL) {
             tell_pool(ask, pool);
+        } else {
+            because(ask, EXPLAIN_SECRETS,
+                    mem_printf("the jobs of pool '%s' lack the secret %s",
+                               pool->spec->name, name),
+                    pool_secret_advice(pool, name));
         }
     }
     return ask->out->reasons.len > before
@@ -626,9 +636,12 @@ static void tell_ineligible(const struct asking *ask, const struct resources *ne
     }
     if (lacking != NULL) {
         const char *name = agent_missing_secret(lacking, ask->sweep);
+        struct pool *pool = NULL;
         because(ask, EXPLAIN_SECRETS,
                 mem_printf("agent '%s' does not have the secret %s", lacking->id, name),
-                mem_printf("export %s and restart the agent", name));
+                pools_job(&ask->engine->pools, lacking->job, &pool) != NULL
+                    ? pool_secret_advice(pool, name)
+                    : mem_printf("export %s and restart the agent", name));
     }
     if (private_agents > 0) {
         tell_too_small(ask, need);

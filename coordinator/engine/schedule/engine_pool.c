@@ -79,6 +79,8 @@ static void find_needs(const struct engine *engine, pool_needs *out)
         struct pool_need found = pool_need_of(sweep_next_needs(sweep));
         found.sweep = sweep_representative(sweep)->key;
         found.group = sweep->group;
+        found.secrets = sweep->spec->secrets;
+        found.secrets_len = sweep->spec->secrets_len;
         found.trials = waiting_trials(engine, sweep);
         if (found.trials > 0 && sweep->matrix != NULL) {
             add_cell_need(out, found);
@@ -205,6 +207,7 @@ static void find_holders(const struct engine *engine)
         bool is_held = holder_find(
             engine, pool->holder != 0 ? pool->holder : engine->primary, &hold);
         pool->is_frozen = !is_held && !pool->leaving;
+        pool->is_of_command = hold.holder != 0;
         pool->trials_wait = trials_wait;
         pool->is_unattended = hold.is_unattended;
         pool->group = holder_group(engine, pool->holder);
@@ -299,6 +302,9 @@ static void see_agents(struct engine *engine, struct effects *effects)
             bool busy =
                 connected && (!list_is_empty(&agent->attempts) || agent->proven);
             job->awaited = agent != NULL && agent->expected && agent->used_slots > 0;
+            if (connected) {
+                pool_see_variables(pool, job, agent->variables);
+            }
             pool_job_seen(pool, job, connected, busy, engine->now);
             report_outage(pool, job, effects);
             job->leaving = job->leaving || (connected && is_in_the_way(pool, agent));
@@ -336,20 +342,33 @@ ask(struct engine *engine, const struct pool_act *act, struct effects *effects)
     job->delivers = act->delivers;
     pool->avoids_drained = false;
     engine_find_drained_hosts(engine, pool);
+    for (size_t i = 0; i < engine->active.len; i++) {
+        const struct sweep *sweep = engine->active.ptr[i];
+        if (engine_pool_serves(engine, pool, sweep->key)) {
+            pool_add_secrets(pool, sweep->spec->secrets, sweep->spec->secrets_len);
+        }
+    }
+    job->secrets_len = pool->secrets.len;
     call(effects, pool, pool_call_make(pool, POOL_ASK, job, engine->home_id));
 }
 
-static void
-stop(struct engine *engine, const struct pool *pool, struct effects *effects)
+static char *describe_failures(const struct pool *pool)
+{
+    return pool->is_used_up
+               ? mem_strdup("no more trials fit this allocation; to continue, run the "
+                            "same command in a new one")
+               : mem_printf("%u jobs in a row failed: %s", pool->fails,
+                            pool->last_words != NULL ? pool->last_words
+                                                     : "no cause known");
+}
+
+static void stop(struct engine *engine,
+                 const struct pool *pool,
+                 char *cause_taken,
+                 struct effects *effects)
 {
     AUTO_FREE char *text = mem_strdup(pool->text);
-    AUTO_FREE char *cause =
-        pool->is_used_up
-            ? mem_strdup("no more trials fit this allocation; to continue, run the "
-                         "same command in a new one")
-            : mem_printf("%u jobs in a row failed: %s", pool->fails,
-                         pool->last_words != NULL ? pool->last_words
-                                                  : "no cause known");
+    AUTO_FREE char *cause = cause_taken;
     struct rec_pool stopped = {
         .pool = pool->key, .text = text, .stopped = true, .holder = pool->holder
     };
@@ -359,6 +378,29 @@ stop(struct engine *engine, const struct pool *pool, struct effects *effects)
                     mem_printf("pool '%s' stopped: %s", pool->spec->name, cause));
     }
     emit_pool(engine, effects, &stopped, pool->sweep, cause);
+}
+
+/* A command would otherwise wait for ever. */
+static void
+stop_without_secret(struct engine *engine, struct pool *pool, struct effects *effects)
+{
+    const char *name = NULL;
+    for (size_t i = 0; pool->secrets.len > 0 && i < engine->active.len; i++) {
+        const struct sweep *sweep = engine->active.ptr[i];
+        if (engine_pool_serves(engine, pool, sweep->key)) {
+            name = pool_missing_secret(pool, sweep->spec->secrets,
+                                       sweep->spec->secrets_len);
+            if (name == NULL) {
+                return;
+            }
+        }
+    }
+    if (name != NULL && pool->is_of_command && pool->stopped == NULL
+        && !pool->leaving) {
+        AUTO_FREE char *advice = pool_secret_advice(pool, name);
+        stop(engine, pool, mem_printf("its jobs lack the secret %s: %s", name, advice),
+             effects);
+    }
 }
 
 static void
@@ -375,7 +417,7 @@ carry_out(struct engine *engine, const struct pool_act *act, struct effects *eff
              pool_call_make(act->pool, act->kind, NULL, engine->home_id));
         return;
     case POOL_STOP:
-        stop(engine, act->pool, effects);
+        stop(engine, act->pool, describe_failures(act->pool), effects);
         return;
     case POOL_DROP:
         emit_pool(engine, effects, &gone, act->pool->sweep, NULL);
@@ -409,6 +451,9 @@ void engine_run_pools(struct engine *engine, struct effects *effects)
     find_unused(engine);
     find_holders(engine);
     see_agents(engine, effects);
+    for (size_t i = 0; i < engine->pools.list.len; i++) {
+        stop_without_secret(engine, engine->pools.list.ptr[i], effects);
+    }
     engine->pools.held = engine->draining || engine->disk_full;
     if (!engine->pools.held) {
         find_needs(engine, &needs);

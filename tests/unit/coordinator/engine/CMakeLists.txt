@@ -48,6 +48,7 @@ add_unit_test(engine_runs test_engine_runs.c LIBS engine_rig)
 add_unit_test(outbox test_outbox.c LIBS engine)
 add_unit_test(core_replay_check test_replay_check.c LIBS engine spec_rig)
 add_unit_test(engine_pool test_engine_pool.c LIBS engine_rig)
+add_unit_test(engine_pool_secrets test_pool_secrets.c LIBS engine_rig)
 add_unit_test(engine_interruption test_engine_interruption.c LIBS engine_rig)
 add_unit_test(engine_second_node test_engine_second_node.c LIBS engine_rig)
 
