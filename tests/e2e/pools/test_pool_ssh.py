@@ -3,14 +3,16 @@
 
 import contextlib
 import glob
+import hashlib
 import os
+import shutil
 import signal
 import socket
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
-from lab import equal, main, repo, wait_for
+from lab import WINNOW, equal, main, repo, wait_for
 from ssh_hosts import MARK, SECOND_PORT, SshHosts, enter
 
 SWEEP = """sweep: 1
@@ -192,6 +194,98 @@ def test_everyday_configuration(lab):
         equal(start(lab, "inner").wait(), 0, "exit status")
         equal([trial["attempts"] for trial in lab.json("trials", "hosts")], [1], "attempts")
         os.unlink(profile)
+
+
+def share_connection(lab, site):
+    """Returns the master, as a user's earlier login has left it."""
+    site.configure(f"ControlPath {lab.path('master')}\n")
+    master = subprocess.Popen([site.bin + "/ssh", "-MN", "a"])
+    wait_for("the shared connection", lambda: os.path.exists(lab.path("master")))
+    return master
+
+
+def test_dead_shared_connection(lab):
+    with hosts(lab, "a") as site:
+        master = share_connection(lab, site)
+        for pid, line in site.hosts[0].processes().items():
+            if line.startswith("sshd") and "root" in line:
+                os.kill(pid, signal.SIGSTOP)
+        project(lab, "echo loss=1", more="")
+        equal(start(lab, "a").wait(), 0, "exit status")
+        assert glob.glob(lab.path("**/.winnow/jobs/a.unshared"), recursive=True), "no bypass"
+        assert master.poll() is None, "the user's connection was closed"
+        master.kill()
+
+
+def test_only_the_shared_connection_works(lab):
+    """As with a second factor. The login also prints a result line to standard error."""
+    with hosts(lab, "a") as site:
+        host, = site.hosts
+        master = share_connection(lab, site)
+        os.unlink(host.folder + "/user.pub")
+        profile = lab.write(host.home + "/.bashrc", "echo '@runs 1 /nowhere' >&2")
+        project(lab, "echo loss=1", more="")
+        equal(start(lab, "a").wait(), 0, "exit status")
+        os.unlink(profile)
+        master.kill()
+
+
+def test_secrets(lab):
+    """One is the command's, and the other the host's."""
+    value = lab.env["TOKEN"] = "very-private 'a' \"b\" $(c) `d` \\n\nEND\n\n"
+    with hosts(lab, "a") as site:
+        project(lab, """printf %s "$TOKEN$OWN" | md5sum; echo loss=1
+            ! grep -rsl "very-privat[e]" /var/tmp /proc/[0-9]*/cmdline""",
+                more="secrets: [TOKEN, OWN]")
+        equal(start(lab, "a", "--before", "export OWN=of-the-host").wait(), 0, "exit status")
+        assert logged(lab, hashlib.md5(f"{value}of-the-host".encode()).hexdigest()), "other values"
+        assert subprocess.run(["grep", "-rsl", "very-private", lab.folder]).returncode, "stored"
+        script = subprocess.run(
+            [repo("packaging/pools/ssh"), "ask"], capture_output=True, text=True, check=True,
+            env=dict(lab.env, WINNOW_DRY_RUN="1", WINNOW_SECRETS="TOKEN", WINNOW_JOB="winnow-0-1",
+                     WINNOW_POOL_HOSTS=site.hosts[0].name, WINNOW_CONNECT="tcp://a:1",
+                     WINNOW_PROGRAM=WINNOW, WINNOW_IDLE_S="1")).stdout
+        assert "very-private" not in script, script
+
+
+def test_unchanged_data(lab):
+    """The third version has the size and time of the second, so only the hash reveals it."""
+    with hosts(lab, "a") as site:
+        for fill, script, fetched in [("a", "", "MiB"), ("a", "# edited", "KiB"), ("b", "", "MiB")]:
+            project(lab, "tail -c 4 data/all; echo; echo loss=1 " + script, more="")
+            os.utime(lab.write("project/data/all", fill * 3000000), (1, 1))
+            equal(start(lab, "a", "--new").wait(), 0, "exit status")
+            assert logged(lab, fill * 4), "the trial had other data"
+            assert logged(lab, fetched + " fetched"), lab.winnow("logs", "hosts").out
+        assert os.listdir(site.hosts[0].var_tmp)
+        assert "removed a:/var/tmp/winnow-" in lab.winnow("gc").err
+
+
+def test_laptop_is_closed(lab):
+    """The recipe in docs/guides/pools.md. The host logs in to itself."""
+    def there(command):
+        return subprocess.run([site.bin + "/ssh", "a", f"PATH=~/bin:$PATH; cd lab && {command}"],
+                              stdout=subprocess.PIPE, text=True, check=True).stdout
+
+    with hosts(lab, "a") as site:
+        host, = site.hosts
+        project(lab, "until [ -e ~/closed ]; do sleep 0.1; done; echo loss=1; echo >>~/ran", 5, "")
+        shutil.copytree(lab.path("project"), host.home + "/lab")
+        shutil.copytree(repo("packaging/pools"), host.home + "/bin/pools")
+        for name in ("winnow", "winnow-trial"):
+            shutil.copy(os.path.join(os.path.dirname(WINNOW), name), host.home + "/bin")
+        lab.write(host.home + "/.ssh/config", "Host a\nHostName 127.0.0.1\n"
+                  "StrictHostKeyChecking accept-new\n")
+        shutil.copy(site.folder + "/user", host.home + "/.ssh/id_ed25519")
+        there("winnow run sweep.yaml --pool ssh --hosts a --detach")
+        host.cut()
+        lab.write(host.home + "/closed", "")
+        wait_for("the end of the search", lambda: not any(
+            "winnow" in line for line in host.processes().values()))
+        host.heal()
+        assert "finished" in there("winnow ls")
+        equal(len(lab.read(host.home + "/ran")), 5, "trainings")
+        there("find ~ -mindepth 1 -delete")
 
 
 def test_address_with_user_and_port(lab):
