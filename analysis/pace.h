@@ -12,6 +12,7 @@
 struct pace {
     int64_t recent[PACE_RECENT]; /* end times in ms, ascending; later before a pause */
     size_t recent_len;
+    int64_t since_ms;  /* when the first of them really ended */
     int64_t median_ms; /* median duration of the recent trials */
     int64_t busy_ms;   /* how long at least one of the ended trials was running */
 };
@@ -22,15 +23,17 @@ struct pace pace_make(const int64_t *starts_ms, const int64_t *ends_ms, size_t l
 /* Trials per minute; 0: unknown. Idle periods are mostly excluded. */
 double pace_rate(const struct pace *pace, int64_t now_ms);
 
-/* The time until `total` trials are done; 0: unknown. Failed trials take time, but do
- * not count towards the total. */
-int64_t pace_left_ms(double rate, int64_t done, int64_t failed, uint64_t total);
+/* A sweep's trials, and its budget. */
+struct pace_sweep {
+    /* As for pace_make. A trial with only a start is running. */
+    const int64_t *starts_ms, *ends_ms;
+    size_t len;
+    int64_t done, failed; /* failed trials take time, but do not count towards … */
+    uint64_t total;       /* … this */
+    int64_t budget_ms;    /* `budget.time`; 0: none */
+};
 
-/* Limits that estimate to what remains of `budget.time` (0: none). Trials that are
- * running by then may take longer, so the result is 0 once it is spent. */
-int64_t pace_within_budget(const struct pace *pace,
-                           int64_t now_ms,
-                           int64_t left_ms,
-                           int64_t budget_ms);
+/* The time until the sweep ends; 0: unknown, or `budget.time` is spent. */
+int64_t pace_left_ms(const struct pace_sweep *sweep, int64_t now_ms);
 
 #endif

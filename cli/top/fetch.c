@@ -13,7 +13,6 @@
 #include "client/connection/client.h"
 #include "client/launch/launch.h"
 #include "core/cause.h"
-#include "store/query/budget.h"
 
 /* After reading a trend, wait this many times as long as the read took. */
 #define TREND_PAUSE 300
@@ -38,9 +37,8 @@ struct top_fetch {
     char *metric; /* of its objective */
     int64_t running, ended, failed;
     /* progress of reading that sweep */
-    bool has_total;
     int64_t ended_read, failed_read;
-    struct mono trend_at; /* earliest time of the next read */
+    struct mono trend_at, budget_at; /* earliest times of the next reads */
 };
 
 enum err_code
@@ -130,23 +128,21 @@ static const json_t *find_sweep(const json_t *sweeps, const char *id)
     return NULL;
 }
 
-/* Reads the trial budget from the sweep file. */
-static void read_file(struct top_fetch *fetch, struct top_update *out)
+/* The number of trials and the time left, as the page shows them. */
+static void read_budget(struct top_fetch *fetch, struct top_update *out)
 {
-    AUTO_JSON json_t *revisions = NULL;
-    if (look_ask(fetch->look, "revisions", "sweep", fetch->sweep, &revisions, NULL)
-        != ERR_OK) {
+    AUTO_JSON json_t *summary = NULL;
+    struct mono start = clock_mono();
+    if (mono_before(start, fetch->budget_at)
+        || look_ask(fetch->look, "summary", "sweep", fetch->sweep, &summary, NULL)
+               != ERR_OK) {
         return;
     }
-    const json_t *newest = json_array_get(revisions, json_array_size(revisions) - 1);
-    uint32_t rules = (uint32_t)json_int(newest, "rules");
-    const struct stored_budget budget =
-        stored_budget_of(json_text(newest, "text"), rules);
-    out->total = budget.trials;
-    out->budget_ms = budget.time_ms;
-    out->has_fidelity = budget.has_fidelity;
+    out->total = (uint64_t)json_int(summary, "total");
+    out->ends_ms = clock_wall().ms + json_int(summary, "left_ms");
     out->has_total = true;
-    fetch->has_total = true;
+    struct mono end = clock_mono();
+    fetch->budget_at = mono_add_ms(end, mono_until_ms(end, start) * TREND_PAUSE);
 }
 
 static void read_trend(struct top_fetch *fetch, struct top_update *out)
@@ -166,12 +162,10 @@ static void read_trend(struct top_fetch *fetch, struct top_update *out)
     fetch->trend_at = mono_add_ms(end, mono_until_ms(end, start) * TREND_PAUSE);
 }
 
-/* Fetches the data that changes only when trials end. */
+/* Failures and the trend change only when trials end. */
 static void fetch_sweep(struct top_fetch *fetch, struct top_update *out)
 {
-    if (!fetch->has_total) {
-        read_file(fetch, out);
-    }
+    read_budget(fetch, out);
     if (fetch->failed != fetch->failed_read) {
         out->failures = top_failures(fetch->look, fetch->sweep);
         fetch->failed_read = fetch->failed;
@@ -192,8 +186,7 @@ static void choose(struct top_fetch *fetch, const json_t *sweep)
         fetch->sweep = mem_strdup(id);
         fetch->metric = mem_strdup(json_text(sweep, "metric"));
         fetch->ended_read = fetch->failed_read = -1;
-        fetch->has_total = false;
-        fetch->trend_at = (struct mono){ 0 };
+        fetch->trend_at = fetch->budget_at = (struct mono){ 0 };
     }
     fetch->running = top_sweep_count(sweep, "running");
     fetch->failed = top_sweep_count(sweep, "failed");

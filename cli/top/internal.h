@@ -74,13 +74,12 @@ struct top_update {
     bool has_trend;
     struct trend trend;
     bool has_total;
-    uint64_t total;    /* trials that the sweep will try; 0: not known */
-    int64_t budget_ms; /* `budget.time`; 0: none */
-    bool has_fidelity;
-    json_t *trial;  /* the open one */
-    json_t *points; /* new points of its curve */
-    json_t *log;    /* a new chunk of its log */
-    char *message;  /* the result of the action */
+    uint64_t total;  /* trials that the sweep will try; 0: not known */
+    int64_t ends_ms; /* estimated, on the wall clock; in the past: not known */
+    json_t *trial;   /* the open one */
+    json_t *points;  /* new points of its curve */
+    json_t *log;     /* a new chunk of its log */
+    char *message;   /* the result of the action */
     bool message_is_error;
 };
 void top_update_fini(struct top_update *update);
@@ -177,8 +176,7 @@ struct top_model {
     char *sweep; /* the chosen one's id; NULL: there is none */
     struct trend trend;
     uint64_t total;
-    int64_t budget_ms;
-    bool has_fidelity;
+    int64_t ends_ms;
     /* the table of trials: pages follow each other by tokens */
     char *filter, *order; /* NULL: none, and as `sort` says */
     char *filter_before, *order_before;

@@ -156,6 +156,7 @@ static void forget_sweep(struct top_model *model)
     model->trials = model->failures = NULL;
     trend_fini(&model->trend);
     model->total = 0;
+    model->ends_ms = 0;
     model->reload = true;
 }
 
@@ -646,9 +647,7 @@ void top_model_take(struct top_model *model, struct top_update *update)
         update->trend = (struct trend){ .best = { 0 } };
     }
     model->total = update->has_total ? update->total : model->total;
-    model->budget_ms = update->has_total ? update->budget_ms : model->budget_ms;
-    model->has_fidelity =
-        update->has_total ? update->has_fidelity : model->has_fidelity;
+    model->ends_ms = update->has_total ? update->ends_ms : model->ends_ms;
     if (update->rejected) {
         take_rejection(model, update->error.msg);
     } else if (update->page != NULL && !model->force) {

@@ -165,16 +165,14 @@ static void add_pace(const struct top_model *model,
 {
     int64_t done =
         top_sweep_count(sweep, "finished") + top_sweep_count(sweep, "pruned");
-    int64_t failed = top_sweep_count(sweep, "failed");
     double rate = pace_rate(&model->trend.pace, now_ms);
     char text[NUM_TEXT_SIZE];
     if (strcmp(json_text(sweep, "state"), "running") != 0 || rate <= 0 || done == 0) {
         return;
     }
     strbuf_addf(out, rate < 10 ? ", %.1f a minute" : ", %.0f a minute", rate);
-    int64_t left_ms = pace_left_ms(rate, done, failed, model->total);
-    left_ms = pace_within_budget(&model->trend.pace, now_ms, left_ms, model->budget_ms);
-    if (left_ms > 0 && !model->has_fidelity) {
+    int64_t left_ms = model->ends_ms - now_ms;
+    if (left_ms >= MS_PER_S) {
         strbuf_add_str(out, STR_LIT(", "));
         strbuf_add(out, text, times_format_span(left_ms / 1000 * 1000, text));
         strbuf_add_str(out, STR_LIT(" left"));

@@ -53,14 +53,20 @@ static struct stored_budget read_budget(const struct subject *subject)
     return stored_budget_of(text_or(newest, ""), rules);
 }
 
-/* A retried trial keeps its first start, which may be from before a pause. */
-static struct pace pace_of(const struct columns *trials)
+/* A retried trial keeps its first start, which may be from before a pause. While it
+ * runs, it counts as just started. */
+static int64_t *read_starts(const struct columns *trials, int64_t now_ms)
 {
-    AUTO_FREE int64_t *starts = mem_alloc_array(trials->rows + 1, sizeof *starts);
+    int64_t *starts = mem_alloc_array(trials->rows + 1, sizeof *starts);
     for (size_t i = 0; i < trials->rows; i++) {
-        starts[i] = trials->attempts[i] > 1 ? 0 : trials->starts[i];
+        bool runs = trials->states[i] == TRIAL_RUNNING;
+        if (trials->attempts[i] > 1) {
+            starts[i] = runs ? now_ms : 0;
+        } else if (runs || trials->ends[i] > 0) {
+            starts[i] = trials->starts[i];
+        }
     }
-    return pace_make(starts, trials->ends, trials->rows);
+    return starts;
 }
 
 void summary_put_budget(struct subject *subject, json_t *summary)
@@ -77,13 +83,18 @@ void summary_put_budget(struct subject *subject, json_t *summary)
     const json_t *counts = json_object_get(summary, "trials");
     const struct columns *trials = cache_peek(subject->reader, subject->run);
     trials = trials != NULL ? trials : subject_runs(subject);
-    const struct pace pace = pace_of(trials);
     int64_t now_ms = clock_wall().ms;
-    int64_t left_ms =
-        pace_left_ms(pace_rate(&pace, now_ms),
-                     json_int(counts, "finished") + json_int(counts, "pruned"),
-                     json_int(counts, "failed"), budget.trials);
-    left_ms = pace_within_budget(&pace, now_ms, left_ms, budget.time_ms);
+    AUTO_FREE int64_t *starts = read_starts(trials, now_ms);
+    const struct pace_sweep sweep = {
+        .starts_ms = starts,
+        .ends_ms = trials->ends,
+        .len = trials->rows,
+        .done = json_int(counts, "finished") + json_int(counts, "pruned"),
+        .failed = json_int(counts, "failed"),
+        .total = budget.trials,
+        .budget_ms = budget.time_ms,
+    };
+    int64_t left_ms = pace_left_ms(&sweep, now_ms);
     if (left_ms > 0) {
         json_put_i64(summary, "left_ms", left_ms);
     }

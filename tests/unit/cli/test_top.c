@@ -96,16 +96,6 @@ static void test_trend(void **state)
     assert_true(trend.best.ptr[0].x == 3 && trend.best.ptr[0].y == 0.5);
     assert_true(trend.best.ptr[2].x == 4 && trend.best.ptr[2].y == 0.25);
     assert_true(pace_rate(&trend.pace, 9000) == 22.5);
-    assert_int_equal(pace_left_ms(4, 3, 1, 9), 120000);
-    assert_int_equal(pace_left_ms(4, 9, 1, 9), 0);
-    /* Two overlapping trials take 30 ms, a third 20 ms after a pause; one is running.
-     */
-    const struct pace paused =
-        pace_make((int64_t[]){ 10, 20, 900, 920 }, (int64_t[]){ 40, 30, 920, 0 }, 4);
-    assert_int_equal(pace_within_budget(&paused, 925, 500, 100), 45);
-    assert_int_equal(pace_within_budget(&paused, 925, 7, 100), 7);
-    assert_int_equal(pace_within_budget(&paused, 925, 500, 40), 0);
-    assert_int_equal(pace_within_budget(&paused, 925, 500, 0), 500);
     /* One trial a second. The third is interrupted for 6 s, or just takes longer. */
     const int64_t ends[] = { 1000, 2000, 9000, 10000 };
     const struct pace resumed = pace_make((int64_t[]){ 100, 1100, 0, 9100 }, ends, 4);
