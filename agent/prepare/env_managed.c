@@ -100,6 +100,9 @@ static void managed_find(struct env_work *work)
     for (size_t i = 0; i < work->managed.query.len; i++) {
         strbuf_addf(&work->recipe.text, "word %s\n", work->managed.query.items[i]);
     }
+    for (size_t i = 0; i < work->managed.tasks.len; i++) {
+        strbuf_addf(&work->recipe.text, "task %s\n", work->managed.tasks.items[i]);
+    }
     work->program_note = mem_strdup(work->managed.manager->program);
     env_program_found(work, ERR_OK, &none);
 }
@@ -107,6 +110,18 @@ static void managed_find(struct env_work *work)
 static char *project_dir(const struct env_work *work)
 {
     return fsx_path_join(text_or(work->original, work->prefix), work->managed.dir);
+}
+
+static void add_task_command(struct env_work *work)
+{
+    const struct managed_project *managed = &work->managed;
+    const char *shell[] = { "/bin/sh", "-c", managed->manager->install_tasks,
+                            work->program, NULL };
+    struct env_command *command =
+        env_command_add(work, managed->manager->program, shell);
+    for (size_t i = 0; i < managed->tasks.len; i++) {
+        env_texts_add(&command->words, managed->tasks.items[i]);
+    }
 }
 
 static void managed_commands(struct env_work *work)
@@ -133,6 +148,9 @@ static void managed_commands(struct env_work *work)
     command->output = ENV_PACKAGES_NAME;
     for (size_t i = 0; i < work->managed.query.len; i++) {
         env_texts_add(&command->words, work->managed.query.items[i]);
+    }
+    if (work->managed.tasks.len > 0) {
+        add_task_command(work);
     }
 }
 

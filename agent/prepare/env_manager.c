@@ -14,6 +14,26 @@
 #define SCRIPTS_MAX 16
 #define SEPARATORS  " \t\r\\\"';&|()"
 
+/* A task may belong to any environment, and depend on tasks of others. Only a dry run
+ * names them, in its messages, and it installs nothing. It fails without the arguments
+ * that the task requires. */
+static const char pixi_install_tasks[] =
+    "set -f; export PIXI_FROZEN=true PIXI_COLOR=never\n"
+    "dry_run() {\n"
+    "  case $call in *[{$]*) return 1 ;; esac\n"
+    "  until plan=$(\"$0\" run --dry-run $call \"$@\" 2>&1); do\n"
+    "    [ $# -lt 8 ] && set -- \"$@\" 1 || return\n"
+    "  done\n"
+    "}\n"
+    "for call; do\n"
+    "  dry_run || [ -n \"$PIXI_NO_INSTALL\" ] || exec \"$0\" install --all\n"
+    "  for name in $(printf '%s\\n' \"$plan\" |\n"
+    "      sed -n 's/^[^(]*Pixi task ([^)]* in \\([a-z0-9-]*\\)).*/\\1/p' | sort -u); "
+    "do\n"
+    "    \"$0\" run -e \"$name\" printenv PATH >/dev/null || exit\n"
+    "  done\n"
+    "done";
+
 static const struct env_manager managers[] = {
     { "uv", "pyproject.toml", "uv.lock", ".venv",
       .valued =
@@ -41,7 +61,8 @@ static const struct env_manager managers[] = {
     { "pixi", "pixi.toml pyproject.toml", "pixi.lock", ".pixi", .needs_link = true,
       .valued = "-e --environment --color --auth-file --concurrent-downloads "
                 "--concurrent-solves --pypi-keyring-provider",
-      .moving = "-m --manifest-path", .unrelated = "--clean-env",
+      .moving = "-m --manifest-path", .unrelated = "--clean-env -q --quiet",
+      .install_tasks = pixi_install_tasks,
       .unmanaged = "--no-install --as-is -w --workspace", .chosen = "PIXI_NO_INSTALL",
       .no_sync = "PIXI_NO_INSTALL=true PIXI_FROZEN=true" },
     { "pdm", "pyproject.toml", "pdm.lock", ".venv",
@@ -163,6 +184,18 @@ static bool read_install(struct call *call)
     return find_manifest(call);
 }
 
+static void add_task(struct managed_project *found, const char *task)
+{
+    AUTO_STRBUF struct strbuf text = STRBUF_INIT(SCRIPT_BYTES_MAX);
+    for (size_t i = 0; i < found->query.len; i++) {
+        if (strcmp(found->query.items[i], "run") != 0) {
+            strbuf_addf(&text, "%s ", found->query.items[i]);
+        }
+    }
+    strbuf_adds(&text, task);
+    env_texts_add(&found->tasks, strbuf_cstr(&text));
+}
+
 static bool read_call(struct call *call)
 {
     char *const *words = call->words->items;
@@ -180,6 +213,9 @@ static bool read_call(struct call *call)
     env_texts_add(&call->found.query, "run");
     if (!read_options(call) || call->at == call->words->len) {
         return false;
+    }
+    if (call->found.manager->install_tasks != NULL) {
+        add_task(&call->found, words[call->at]);
     }
     env_manager_add_list("printenv PATH", &call->found.query);
     AUTO_FREE char *script = fsx_path_join(start, words[call->at]);
@@ -233,6 +269,15 @@ static bool is_same_call(const struct managed_project *a,
     return is_same;
 }
 
+static void add_tasks(struct managed_project *to, const struct managed_project *from)
+{
+    for (size_t i = 0; i < from->tasks.len && to->manager == from->manager
+                       && strcmp(to->dir, from->dir) == 0;
+         i++) {
+        env_texts_add(&to->tasks, from->tasks.items[i]);
+    }
+}
+
 /* A call that installs, or else the one with most options, such as extras. */
 static struct managed_project
 find_call(const char *top, const char *workdir, const struct env_texts *words)
@@ -249,9 +294,13 @@ find_call(const char *top, const char *workdir, const struct env_texts *words)
                 ? i + 1 < words->len && strcmp(words->items[i + 1], "run") == 0
                 : chosen.manager != NULL && !is_same_call(&chosen, &next);
         if (next.query.len > chosen.query.len || next.installs) {
+            if (!next.installs) {
+                add_tasks(&next, &chosen);
+            }
             managed_project_fini(&chosen);
             chosen = next;
         } else {
+            add_tasks(&chosen, &next);
             managed_project_fini(&next);
         }
     }
@@ -308,6 +357,7 @@ void managed_project_fini(struct managed_project *project)
 {
     mem_free(project->dir);
     env_texts_fini(&project->query);
+    env_texts_fini(&project->tasks);
     *project = (struct managed_project){ .manager = NULL };
 }
 

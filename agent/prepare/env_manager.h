@@ -24,6 +24,8 @@ struct env_manager {
     const char *unmanaged; /* those with which it changes no project's environment */
 
     const char *install; /* a shell command; NULL: `run` installs */
+    /* A shell command that installs the environments of the tasks in its arguments. */
+    const char *install_tasks;
     const char *build;  /* NAME=VALUE, so that the environment is made in `directory` */
     const char *chosen; /* variables with which a user names another environment */
     const char *no_sync; /* NAME=VALUE, so that `run` changes nothing */
@@ -36,6 +38,7 @@ struct managed_project {
     const struct env_manager *manager;
     char *dir;              /* with the manifest; starts at the top, which is "" */
     struct env_texts query; /* arguments, with which it prints the PATH of a command */
+    struct env_texts tasks; /* for install_tasks: each call's options and task */
     bool installs;          /* as `uv sync` does; the query then prints no PATH */
     bool needs_more;        /* the command may install more than the query does */
 };

@@ -154,5 +154,28 @@ def no_conda(lab):
     assert "conda.yaml needs conda, mamba or micromamba" in result.err, result
 
 
+# As in pixi 0.69, a dry run installs nothing. `train` requires an argument.
+PIXI = """#!/bin/sh
+case "$*" in
+"run --dry-run train 1") echo "✨ Pixi task (train in gpu): echo" >&2 ;;
+"run --dry-run "*) exit 1 ;;
+"install --all") mkdir -p .pixi/envs/gpu .pixi/envs/docs ;;
+"run -e gpu "*) mkdir -p .pixi/envs/gpu ;;
+"run printenv PATH") mkdir -p .pixi/envs/default ;;
+*) [ -d .pixi/envs/gpu ] && echo value=1 ;;
+esac
+"""
+
+
+def pixi_tasks_get_their_environment(lab):
+    os.chmod(lab.write("bin/pixi", PIXI), 0o755)
+    for task, expected in ("train", ["default", "gpu"]), ("vague", ["default", "docs", "gpu"]):
+        lab.write(f"{task}/pixi.toml", "")
+        sweep = lab.write(f"{task}/sweep.yaml", f"sweep: 1\nname: {task}\nkeep_files: true\n"
+                          f"command: pixi run {task} 1\nobjective: {{metric: value, goal: max}}\n")
+        lab.winnow("run", sweep, env={"PATH": lab.path("bin") + ":" + os.environ["PATH"]})
+        equal(sorted(os.listdir(lab.path(task, ".pixi/envs"))), expected, task)
+
+
 main(agents_share_it, failed_build, killed_agent, too_long, old_ones_go,
-     a_damaged_one_is_made_anew, no_conda)
+     a_damaged_one_is_made_anew, no_conda, pixi_tasks_get_their_environment)

@@ -29,7 +29,10 @@ static const struct {
     { "ml", "uv --directory=.. run --frozen -m lab", "uv '' run --frozen" },
     { NULL, "env A=1 uv run --with rich --extra gpu x.py", "uv '' run --extra gpu" },
     { NULL, "poetry -C ml/ run python x.py", "poetry 'ml' run" },
-    { NULL, "pixi run -m gpu/pixi.toml -e cuda train", "pixi 'gpu' run -e cuda" },
+    { NULL, "pixi run -m gpu/pixi.toml -e cuda train",
+      "pixi 'gpu' run -e cuda, task -e cuda train" },
+    { "gpu", "pixi run prepare ; pixi run -q train 1",
+      "pixi 'gpu' run, task prepare, task train" },
     { NULL, "bash go.sh {lr}", "uv 'ml' run --extra gpu" },
     { NULL, "uv run a.py ; uv run b.py", "uv '' run" },
     { NULL, "uv run a.py ; uv run --extra gpu b.py", "uv '' run --extra gpu and more" },
@@ -54,6 +57,9 @@ static char *describe(const struct managed_project *found)
     strbuf_addf(&text, "%s '%s'", found->manager->program, found->dir);
     for (size_t i = 0; i + 2 < found->query.len; i++) {
         strbuf_addf(&text, " %s", found->query.items[i]);
+    }
+    for (size_t i = 0; i < found->tasks.len; i++) {
+        strbuf_addf(&text, ", task %s", found->tasks.items[i]);
     }
     strbuf_adds(&text, found->installs     ? " installs"
                        : found->needs_more ? " and more"
