@@ -78,6 +78,17 @@ void offer_warn_unused(const struct opts *opts, enum opt_id web)
                     "because another process runs the trials, and keeps its options");
 }
 
+/* It limits this machine, but looks like sbatch's option of that name. */
+static void warn_of_request(const struct opts *opts, enum opt_id id)
+{
+    const char *value = text_or(opts->values[id], "");
+    bool is_amount = value[0] >= '1' && value[0] <= '9' && strchr(value, ',') == NULL;
+    AUTO_FREE char *why = mem_printf(
+        "with a pool; to request that for each trial, use --set run.resources.%s=%s",
+        opt_name(id) + strlen("--"), is_amount ? value : "N");
+    opt_warn_unused(opts, OPTS((uint8_t)id), why);
+}
+
 void offer_warn_of_pool(const struct opts *opts, bool has_pool)
 {
     if (!has_pool) {
@@ -85,7 +96,10 @@ void offer_warn_of_pool(const struct opts *opts, bool has_pool)
                         "without a pool; to accept agents, use winnow coordinator");
         return;
     }
-    opt_warn_unused(opts, OPTS(RESOURCE_OPTIONS, CACHE_OPTIONS),
+    warn_of_request(opts, OPT_CPUS);
+    warn_of_request(opts, OPT_MEMORY);
+    warn_of_request(opts, OPT_GPUS);
+    opt_warn_unused(opts, OPTS(OPT_NO_BIND, OPT_SAMPLE, CACHE_OPTIONS),
                     "with a pool: no trial runs in this process");
     if (!opt_given(opts, OPT_POOL)) {
         opt_warn_unused(opts, OPTS(OPT_SLOTS),

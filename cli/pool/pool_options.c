@@ -8,6 +8,7 @@
 #include "base/sys/environ.h"
 #include "cli/term/term.h"
 #include "coordinator/pool_program.h"
+#include "core/spec/command_internal.h"
 #include "core/spec/pool_spec.h"
 
 static const struct {
@@ -60,6 +61,26 @@ static void warn_of_overlap(const struct opts *opts, const char *key)
     }
 }
 
+static enum err_code put_args(json_t *pool, const char *text, struct err *err)
+{
+    CLEANUP(split_words_fini) struct split_words words = { .list = { 0 } };
+    size_t at = 0;
+    if (text[0] == '[') {
+        return err_set(
+            err, ERR_USAGE,
+            "--set args is a list, expected one string such as '-A lab -q long'");
+    }
+    if (split_command(str_from(text), &words, &at, err) != ERR_OK) {
+        return err_wrap(err, "--set args");
+    }
+    json_t *args = json_array();
+    json_put(pool, "args", args);
+    for (size_t i = 0; i < words.list.len; i++) {
+        json_push(args, json_string(words.list.ptr[i].text));
+    }
+    return ERR_OK;
+}
+
 static enum err_code
 put_set(json_t *pool, const struct opts *opts, const char *text, struct err *err)
 {
@@ -69,6 +90,9 @@ put_set(json_t *pool, const struct opts *opts, const char *text, struct err *err
     }
     AUTO_FREE char *key = mem_strndup(text, (size_t)(equals - text));
     warn_of_overlap(opts, key);
+    if (strcmp(key, "args") == 0) {
+        return put_args(pool, equals + 1, err);
+    }
     put(pool, key, equals + 1);
     return ERR_OK;
 }

@@ -59,6 +59,10 @@ def errors_reach_the_terminal(lab):
         lab.fails("run", "s.yaml", "--pool", kind, "--set", f"{key}=[a-b]",
                   says="must list names of environment variables")
     lab.fails("run", "s.yaml", "--detach", "--pool", "pbs", says="pass --time")
+    os.chmod(lab.write("site", '#!/bin/sh\n[ "$1" != check ] || { echo "$# $3" >&2; exit 1; }\n'
+                       'echo features check\n'), 0o755)
+    lab.fails("run", "s.yaml", "--detach", "--pool", "./site", "--set", "args=-A 'my lab'",
+              says="3 my lab", status=1)
 
 
 def refused_job(lab):

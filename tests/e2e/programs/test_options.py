@@ -18,8 +18,9 @@ WARNINGS = [
     ("run g.yaml --http none --partition a --time 1h",
      "--partition and --time have no effect without --pool"),
     ("run g.yaml --http none --listen tcp://127.0.0.1:*", "--listen has no effect without a pool"),
-    ("run g.yaml --set pools=slurm --cpus 2 --gpus 0 --listen tcp://127.0.0.1:* "
-     "--http <taken>", "--cpus and --gpus have no effect with a pool"),
+    ("run g.yaml --set pools=slurm --gpus 1 --listen tcp://127.0.0.1:* --http <taken>",
+     "--gpus has no effect with a pool; to request that for each trial, use "
+     "--set run.resources.gpus=1"),
     ("plan g.yaml --http <taken>", "--http has no effect without --try"),
     ("plan g.yaml --try --http none --seeds 2", "--seeds has no effect with --try"),
     ("plan g.yaml --try --http none --home h", "--home has no effect with --try"),
