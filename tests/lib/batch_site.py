@@ -296,7 +296,8 @@ def bjobs(site, words):
     for job in jobs:
         ended = "EXIT" if job.get("status") else "DONE"
         state = {"waits": "PEND", "runs": "RUN"}.get(job["state"], ended)
-        row = {"job_name": job["name"], "jobid": str(job["id"]), "exit_reason": "-",
+        row = {"job_name": job["name"], "jobid": str(job["id"]),
+               "exit_reason": job.get("exit_reason", "-"),
                "stat": job.get("shown", state),
                "exit_code": str(job.get("status") or "-"), "pend_reason": job["why"] or "-"}
         print("|".join(row[field] for field in fields))

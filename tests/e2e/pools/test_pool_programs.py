@@ -258,6 +258,45 @@ def states_of_grid_engine_and_htcondor(lab: Lab) -> None:
     equal(lab.lines("cancelled"), ["qdel", "condor_rm"])
 
 
+def ends_for_memory_are_marked(lab: Lab) -> None:
+    pool = Pool(lab, "slurm")
+    for number, (kind, change) in enumerate((
+            ("slurm", {"shown": "OUT_OF_MEMORY"}), ("pbs", {"status": -27}),
+            ("lsf", {"status": 130, "exit_reason": "TERM_MEMLIMIT: job killed"})), 1):
+        pool.program = repo("packaging", "pools", kind)
+        pool.ask(number)
+        pool.site.change(number, state="ended", **change)
+        equal(pool.look(number)[number][2][:5], "oom: ", kind)
+    pool.program = repo("packaging", "pools", "htcondor")
+    for name in ("condor_q", "condor_rm"):
+        os.chmod(lab.write("queue/" + name, QUEUE), 0o755)
+    for hold, word in (("34 over its limit", "oom"), ("34 Disk usage exceeded", "held"),
+                       ("21 Memory usage exceeded", "oom"), ("13 no file memory.txt", "held")):
+        text = pool.look(1, STATE="5 " + hold, PATH=lab.path("queue") + ":" + lab.env["PATH"])[1][2]
+        equal(text.split(":")[0], word, hold)
+
+
+def warnings_are_no_data(lab: Lab) -> None:
+    pool, site = cluster(lab, secrets="s3    Opaque")
+    site.say("Warning: this kind of token is deprecated", 0)
+    pool.ask(1, "--patch", "{}", WINNOW_POOL_SECRETS="s3")
+    assert "Warning" not in last_manifest(site), last_manifest(site)
+    pool.program = repo("packaging", "pools", "slurm")
+    site.say("999", 0)
+    equal(pool.ask(2), "3")
+
+
+def grid_engine_suspends_without_ending_the_agent(lab: Lab) -> None:
+    pool = Pool(lab, "sge")
+    agent = lab.write("agent", "#!/bin/sh\nkill -USR1 $$ && echo alive\n")
+    os.chmod(agent, 0o755)
+    for args, expected in (((), "alive\n"), (("-l", "s_rt=60"), "")):
+        script = pool.call("ask", *args, WINNOW_DRY_RUN="1", WINNOW_JOB=NAME % 1,
+                           WINNOW_PROGRAM=agent).stdout
+        equal(subprocess.run(["bash", "-c", script], stdout=subprocess.PIPE, text=True,
+                             timeout=TIMEOUT_S).stdout, expected, args)
+
+
 def slurm_finds_jobs(lab):
     """In hidden partitions, on other clusters, and by name if `ask` was interrupted."""
     pool, site = Pool(lab, "slurm"), Site(lab.path("site"))
@@ -583,15 +622,20 @@ J5 1 waits "" ""
 J6 1 waits "" ""
 J6 22026-12-24T00:50:14Za/p6 waits %!q(<nil>) %!q(<nil>)
 J6 3Complete ended "CompletionsReached" "Reached expected number of succeeded pods"
+J7 1 waits "" ""
+J7 3Failed ended "PodFailurePolicy" "Container agent failed with exit code 137"
+J7 22026-12-24T00:50:14Za/p7 waits %!q(<nil>) %!q(<nil>)
+J7 22026-12-24T00:50:14Zb waits "OOMKilled" %!q(<nil>)
 """, events=NAME % 5 + " exceeded quota: q", p6="first\nno tunnel\thas opened")
-    jobs = pool.look(*range(1, 8), WINNOW_AGENT_1="connected", WINNOW_AGENT_4="connected")
+    jobs = pool.look(*range(1, 9), WINNOW_AGENT_1="connected", WINNOW_AGENT_4="connected")
     equal({number: (row[0], row[2]) for number, row in jobs.items()}, {
         1: ("runs", ""), 2: ("waits", 'ImagePullBackOff: Back-off pulling image "no:1"'),
         3: ("ended", 'Error: the image has no "winnow"'), 4: ("runs", ""),
-        5: ("waits", "exceeded quota: q"), 6: ("ended", "no tunnel has opened")})
+        5: ("waits", "exceeded quota: q"), 6: ("ended", "no tunnel has opened"),
+        7: ("ended", "oom: OOMKilled")})
     equal(lab.read(f"it's a folder/.winnow/jobs/{NAME % 6}.log"), "first\nno tunnel\thas opened\n")
     equal([call[3] for call in site.calls() if "delete" in call],
-          [f"--selector=winnow-job in ({NAME % 3},{NAME % 6})"])
+          [f"--selector=winnow-job in ({NAME % 3},{NAME % 6},{NAME % 7})"])
     assert not any("exec" in call for call in site.calls()), "a tunnel for a connected agent"
 
 
@@ -681,6 +725,8 @@ main(batch("slurm", ["1", "6", "4001M", "gpu:2", "61", None],
      kubernetes_container, kubernetes_stays_in_its_context, kubernetes_names_missing_rights,
      kubernetes_security_policy, kubernetes_states,
      only_final_states_end_a_job, states_of_grid_engine_and_htcondor,
+     ends_for_memory_are_marked, warnings_are_no_data,
+     grid_engine_suspends_without_ending_the_agent,
      slurm_finds_jobs, slurm_resources, slurm_details, pbs_forgets, a_trial_on_slurm,
      lsf_forgets, checks_leave_no_job, pbs_details, excluded_nodes, job_arrays, job_steps,
      kubernetes, ssh, conformance, programs_know_their_arguments, grid_engine_and_htcondor_requests)
