@@ -32,6 +32,8 @@
     X(CAUSE_JOB_PREEMPTED, "job_preempted", REC_ENDED, START, "its job was preempted") \
     X(CAUSE_JOB_TIME_LIMIT, "job_time_limit", REC_ENDED, START, \
       "its job reached its time limit") \
+    X(CAUSE_JOB_MEMORY, "job_memory", REC_TRIAL_STATE, WHOLE, \
+      "its job exceeded its memory limit: request more with run.resources.memory") \
     X(CAUSE_DENIED, "denied", REC_MODEL, ANYWHERE, \
       "permission denied", "you have no access") \
     X(CAUSE_NO_VERSION, "no_version", REC_MODEL, ANYWHERE, "got no version") \

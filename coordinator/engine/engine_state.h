@@ -133,6 +133,15 @@ enum gpu_need {
 };
 #define GPU_WAIT_MINUTES 60
 
+/* Ends of jobs that interrupted a trial since it last made progress; see job_end.c. */
+struct job_ends {
+    uint32_t job;  /* the newest, until it is counted … */
+    uint64_t boot; /* … and its agent, since a job may be requeued */
+    uint32_t ooms;
+    int64_t top_step; /* of the last lost attempt */
+    bool may_have_saved, is_fatal;
+};
+
 /* What an open trial remembers of the attempts that counted against its limits. */
 struct past {
     struct trial *trial;
@@ -143,6 +152,7 @@ struct past {
     int64_t backoff_ms;        /* nor is the wait longer than this */
     enum gpu_need awaits;      /* while held; GPU_ANY: the end of its backoff */
     uint32_t free_mib;         /* not recorded: GPU memory that was too little */
+    struct job_ends job_ends;  /* not recorded */
 };
 
 /* What a failed trial waits for before it runs at another place; see moves.c. */
@@ -581,6 +591,9 @@ struct agent {
     uint32_t wanted;     /* attempts it takes now, when it works on demand */
     uint32_t job;        /* of a pool, that it runs in; 0: none */
     bool in_job;         /* of a pool, or any other batch job */
+
+    uint32_t interrupted_job, oom_job; /* see job_end.c */
+
     int64_t job_ms; /* that trials could run when it started; 0: no time limit … */
     struct mono deadline; /* … and when they are stopped */
     bool is_late;         /* in engine.late: that is too soon for some sweep */

@@ -40,6 +40,7 @@
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/cause.h"
 
 /* ---- trials ---- */
 
@@ -533,6 +534,10 @@ apply_trial_state(struct engine *engine, const struct record *record, struct err
     } else if (trial_state_is_final(to->state)) {
         code = trial_move(trial, to->state, err);
         trial->has_value = false; /* what its own run had */
+        if (cause_is(record->cause, CAUSE_JOB_MEMORY)) {
+            trial->last_end = END_OOM;
+            trial->at_fault = true;
+        }
     } else {
         if (trial->state == TRIAL_FAILED) {
             trial->moves++;

@@ -17,6 +17,7 @@
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/schedule/schedule.h"
 #include "coordinator/engine/trials/trials.h"
+#include "core/cause.h"
 
 /* What a doubling back-off grows to, unless the file says more to begin with. */
 #define BACKOFF_MS_MAX 60000
@@ -198,7 +199,12 @@ void past_add_evidence(const struct attempt *attempt,
     }
     AUTO_STRBUF struct strbuf all = STRBUF_INIT(CAUSE_BYTES_MAX);
     past_print(attempt->trial, attempt->agent, counted, &all);
-    if (counted == RETRY_PREEMPTED && trial_has_checkpoint(attempt->trial)) {
+    const struct past *past = attempt->trial->past;
+    bool is_interrupted = counted == RETRY_PREEMPTED || counted == RETRY_LOST;
+    if (is_interrupted && past != NULL && past->job_ends.ooms > 0) {
+        strbuf_addf(&all, "%s%s", all.len > 0 ? "; " : "",
+                    cause_text(CAUSE_JOB_MEMORY));
+    } else if (counted == RETRY_PREEMPTED && trial_has_checkpoint(attempt->trial)) {
         strbuf_addf(
             &all,
             "%sits checkpoint did not advance: save more often, or use longer jobs",

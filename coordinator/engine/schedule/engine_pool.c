@@ -10,6 +10,7 @@
 #include "coordinator/engine/apply/apply.h"
 #include "coordinator/engine/cells.h"
 #include "coordinator/engine/engine_sweep.h"
+#include "coordinator/engine/trials/job_end.h"
 #include "coordinator/engine/trials/trials.h"
 #include "coordinator/pool/pool.h"
 #include "core/spec/pool_spec.h"
@@ -546,6 +547,7 @@ void engine_on_pool_response(struct engine *engine,
     for (size_t i = 0; i < changes.len; i++) {
         struct agent *agent = map_u64_get(&engine->job_agents, changes.ptr[i].job.job);
         report_lost_job(engine, &changes.ptr[i], effects);
+        job_end_see_change(engine, &changes.ptr[i], effects);
         emit_job(engine, effects, &changes.ptr[i].job, changes.ptr[i].cause);
         if (changes.ptr[i].is_interrupted && agent != NULL) {
             engine_await_return(engine, agent, "its agent is being restarted", effects);

@@ -21,6 +21,7 @@
 #include "coordinator/engine/engine_model.h"
 #include "coordinator/engine/engine_sweep.h"
 #include "coordinator/engine/schedule/schedule.h"
+#include "coordinator/engine/trials/job_end.h"
 #include "coordinator/engine/trials/overrun.h"
 #include "coordinator/engine/trials/population.h"
 #include "coordinator/engine/trials/whole_job.h"
@@ -531,7 +532,7 @@ static void end_attempt(struct engine *engine,
     strbuf_adds(&why, why.len > 0 && gap.len > 0 ? "; " : "");
     strbuf_add_str(&why, strbuf_str(&gap));
     warn_of_lost_files(trial, &ended, &why);
-    const struct agent *agent = attempt->agent;
+    struct agent *agent = attempt->agent;
     bool unprepared = ended.unprepared && ended.end == END_FAILED
                       && !others_work(engine, agent, sweep);
     if (ended.unprepared) {
@@ -555,7 +556,6 @@ static void end_attempt(struct engine *engine,
     }
     keep_decide(engine, trial, effects);
     engine_run_over(engine, trial, retried, effects);
-
     if (missing != NULL && isfinite(value) && is_first_try(trial)
         && sweep->state == SWEEP_RUNNING && !ended.gpu_out_of_memory
         && !may_be_the_nodes_fault(engine, trial)) {
@@ -572,6 +572,7 @@ static void end_attempt(struct engine *engine,
     if (trial->state == TRIAL_FAILED) {
         engine_on_trial_failed(engine, sweep, record.cause, effects);
     }
+    job_end_see_attempt(engine, trial, agent, &record, effects);
 }
 
 void engine_lose(struct engine *engine,
