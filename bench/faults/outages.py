@@ -3,17 +3,20 @@
 """Runs a sweep on three SSH hosts through cuts, a reboot, a lost host and kills; see README.md.
 
 usage: bench/faults/outages.py [BUILD_DIR] [--long-cut all|one] [--faster N] [--model-mib N]
-                               [--keep]
+                               [--by-hand] [--keep]
 
 Needs root and the packages openssh-server, iproute2 and nftables. Exits with status 1 if an epoch
-was repeated without need, a value or the best model is wrong, or a reachable host is not clean.
+was repeated without need, a training was ended although it was ahead, a value or the best model is
+wrong, or a reachable host is not clean.
 """
 import argparse
 import dataclasses
 import glob
 import hashlib
 import os
+import re
 import signal
+import subprocess
 import sys
 import time
 from typing import Any
@@ -24,6 +27,8 @@ parser.add_argument("--long-cut", choices=["all", "one"], default="all",
                     help="the hosts that are cut for 12 minutes; the other choice gets 2 minutes")
 parser.add_argument("--faster", type=int, default=1, help="divide all times and the lease by this")
 parser.add_argument("--model-mib", type=int, default=1024)
+parser.add_argument("--by-hand", action="store_true",
+                    help="start `winnow coordinator` and an agent on each host, instead of a pool")
 parser.add_argument("--keep", action="store_true", help="keep the home and the hosts' disks")
 ARGS = parser.parse_args()
 os.environ["WINNOW_UNDER_TEST"] = os.path.abspath(os.path.join(ARGS.build, "winnow"))
@@ -32,6 +37,8 @@ from lab import Lab, wait_for  # type: ignore[import]  # noqa: E402
 from ssh_hosts import SshHosts, enter  # type: ignore[import]  # noqa: E402
 
 LEASE_S = 30 / ARGS.faster
+# A pool knows that the job of a silent agent still runs.
+PATIENCE_S = LEASE_S * (1 if ARGS.by_hand else 10)
 # Odd trials end during the long cut, and even ones train through it.
 EPOCHS = {n: 200 if n % 2 else 600 for n in range(1, 9)}
 WINNER = 2
@@ -103,10 +110,26 @@ class Soak:
     def pause(self, seconds: float) -> None:
         time.sleep(seconds / ARGS.faster)
 
+    def start_agent(self, host: Any, *options: str) -> None:
+        """An agent needs its token only once."""
+        address = host.address.removesuffix("2") + "1"
+        subprocess.run(["ssh", host.name, "cd /var/tmp && exec >>agent.log 2>&1 </dev/null; nohup",
+                        os.environ["WINNOW_UNDER_TEST"], "agent --slots 2 --cache cache",
+                        f"--connect tcp://{address}:5570", *options, "&"],
+                       env=self.lab.env, check=True)
+
     def start(self) -> None:
+        lease, file = f"{LEASE_S * 1000:.0f}ms", self.lab.path("project/sweep.yaml")
+        if ARGS.by_hand:
+            coordinator = self.lab.coordinator("tcp://0.0.0.0:5570", "--lease", lease, "--invite")[0]
+            coordinator.wait_out("--join")
+            for host in self.hosts if not self.attempts() else []:
+                self.start_agent(host, re.findall(r"--join \S+", coordinator.out())[0])
+            self.command = self.lab.start("submit", file, "--follow")
+            return
         if ARGS.faster != 1:  # `run` has no option for the lease
-            self.lab.coordinator("tcp://127.0.0.1:5570", "--lease", f"{LEASE_S * 1000:.0f}ms")
-        self.command = self.lab.start("run", self.lab.path("project/sweep.yaml"), "--http", "none",
+            self.lab.coordinator("tcp://127.0.0.1:5570", "--lease", lease)
+        self.command = self.lab.start("run", file, "--http", "none",
                                       "--pool", "ssh", "--hosts", "a,b,c", "--set", "slots=2")
 
     def kill(self) -> None:
@@ -134,7 +157,7 @@ class Soak:
         self.pause(seconds)
         for host in hosts:
             host.heal()
-            if seconds / ARGS.faster > 10 * LEASE_S:
+            if seconds / ARGS.faster > PATIENCE_S:
                 self.faults.append(("long cut", host.name, began, time.time()))
         self.say("healed")
 
@@ -158,6 +181,8 @@ class Soak:
         self.pause(35)
         self.say("reboot of b")
         b.reboot()
+        if ARGS.by_hand:
+            self.start_agent(b)
         self.faults.append(("reboot", "b", time.time(), float("inf")))
         self.pause(40)
         self.kill()
@@ -222,6 +247,18 @@ class Soak:
             self.expect(len(first) == count, f"n={n} trained {len(first)} of {count} epochs")
         print(f"{sum(EPOCHS.values())} epochs, {repeated} repeated, {len(attempts)} starts")
 
+    def check_leads(self) -> None:
+        """Of two trainings that ran at the same time, the one that was ended was not ahead."""
+        attempts = [attempt for attempt in self.attempts() if attempt.epochs["trained"]]
+        for old in attempts:
+            epoch, at = max(old.epochs["trained"].items())
+            for new in attempts:
+                if new.n == old.n and new.began < at < max(new.epochs["trained"].values()):
+                    other = new.last("trained", at)
+                    text = f"n={old.n}: {old.host} ended at epoch {epoch}, {new.host} was at {other}"
+                    print(text)
+                    self.expect(epoch <= 1.2 * other + 5, text)
+
     def check_results(self) -> None:
         values = {t["params"]["n"]: t.get("value") for t in self.lab.json("trials", "soak")}
         expected = {n: score(n, count) for n, count in EPOCHS.items()}
@@ -255,7 +292,8 @@ def main() -> int:
     with SshHosts(lab.path("hosts"), "a", "b", "c") as site:
         lab.env["PATH"] = site.bin + ":" + lab.env["PATH"]
         soak = Soak(lab, site.hosts)
-        for step in soak.disturb, soak.check_epochs, soak.check_results, soak.check_hosts:
+        checks = [soak.check_epochs, soak.check_leads, soak.check_results]
+        for step in [soak.disturb, *checks] + [soak.check_hosts] * (not ARGS.by_hand):
             try:
                 step()
             except AssertionError as error:

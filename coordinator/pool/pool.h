@@ -304,6 +304,7 @@ void pool_forget_secrets(struct pool *pool);
 void pool_see_variables(struct pool *pool,
                         const struct pool_job *job,
                         const char *variables);
+bool pool_lacks_secret(const struct pool *pool);
 /* The first of these that its jobs keep lacking; NULL: none. */
 const char *
 pool_missing_secret(const struct pool *pool, char *const *names, size_t len);

@@ -124,7 +124,8 @@ static void end_job(struct pool *pool,
         fail(pool, false, now);
         pool->is_used_up = (pool->features & POOL_RUNS_STEPS) != 0;
         cause = mem_strdup(
-            pool->is_used_up
+            pool_lacks_secret(pool) ? "its agent lacks one of the sweep's secrets"
+            : pool->is_used_up
                 ? "no trial fits the rest of this allocation"
                 : "its agent got no trial: none may fit its time or its room");
     } else {

@@ -48,6 +48,15 @@ void pool_see_variables(struct pool *pool,
     }
 }
 
+bool pool_lacks_secret(const struct pool *pool)
+{
+    bool lacks = false;
+    for (size_t i = 0; i < pool->secrets.len; i++) {
+        lacks |= pool->secrets.ptr[i].misses > 0;
+    }
+    return lacks;
+}
+
 /* Hosts may differ, so as many jobs get their chance as the pool may have. */
 const char *pool_missing_secret(const struct pool *pool, char *const *names, size_t len)
 {

@@ -273,6 +273,14 @@ void rig_step(struct rig *rig, struct event event)
     }
 }
 
+void rig_advance_heard(struct rig *rig, uint64_t peer, int64_t ms)
+{
+    for (; ms > 0; ms -= RIG_LEASE_MS / 3) {
+        rig_advance(rig, ms < RIG_LEASE_MS / 3 ? ms : RIG_LEASE_MS / 3);
+        rig_step(rig, (struct event){ .kind = EV_HEARTBEAT, .peer = peer });
+    }
+}
+
 void rig_advance(struct rig *rig, int64_t ms)
 {
     rig->now_ms += ms;

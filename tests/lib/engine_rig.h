@@ -64,6 +64,8 @@ void rig_clear(struct rig *rig);
 /* Fills in the times, steps, checks, and follows up suggestions. */
 void rig_step(struct rig *rig, struct event event);
 void rig_advance(struct rig *rig, int64_t ms); /* moves time, then EV_TICK */
+/* The same while that agent keeps sending heartbeats, the last one at the end. */
+void rig_advance_heard(struct rig *rig, uint64_t peer, int64_t ms);
 /* A new engine, replayed from the kept records, then EV_START. */
 void rig_restart(struct rig *rig);
 /* The same in the order in which a store gives them back: points behind all events,

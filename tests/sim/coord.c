@@ -613,13 +613,12 @@ void coord_receive(struct sim *sim,
     static const uint8_t bytes[AGENT_LOG_PIECE_MAX];
     struct event event;
     sim->coord->heard_ns[node] = sim->now_ns;
-    oracle_host_heard(sim, node, packet->kind == PACKET_HELLO);
+    oracle_heard(sim, node, packet);
     switch (packet->kind) {
     case PACKET_HELLO:
         TRACE(sim, "hello of agent %llu boot %llu over link %llu, holding %llu", node,
               packet->as.hello.boot, link, packet->as.hello.held_len);
         event = event_hello(sim, node, packet);
-        oracle_hello(sim, packet->as.hello.held, packet->as.hello.held_len);
         break;
     case PACKET_REPORT:
         receive_report(sim, link, node, packet);

@@ -99,8 +99,9 @@ uint32_t oracle_owing_pool(struct sim *sim, size_t node);
  */
 void oracle_host_passed_over(struct sim *sim, uint32_t pool, size_t node);
 
-/* oracle_returns.c: the coordinator hears a hello with these attempts. */
-void oracle_hello(struct sim *sim, const struct held_attempt *held, size_t len);
+/* oracle_returns.c: the coordinator receives the agent's packet. */
+struct packet;
+void oracle_heard(struct sim *sim, size_t node, const struct packet *packet);
 /* Call once a second. */
 void oracle_check_idle_agents(struct sim *sim);
 

@@ -13,11 +13,14 @@
 
 /* ---- the attempt that is ahead ---- */
 
-void oracle_hello(struct sim *sim, const struct held_attempt *held, size_t len)
+void oracle_heard(struct sim *sim, size_t node, const struct packet *packet)
 {
-    for (size_t i = 0; i < len; i++) {
-        struct o_attempt *attempt = oracle_attempt(sim->oracle, held[i].key);
-        attempt->held = held[i];
+    bool is_hello = packet->kind == PACKET_HELLO;
+    oracle_host_heard(sim, node, is_hello);
+    for (size_t i = 0; is_hello && i < packet->as.hello.held_len; i++) {
+        struct o_attempt *attempt =
+            oracle_attempt(sim->oracle, packet->as.hello.held[i].key);
+        attempt->held = packet->as.hello.held[i];
         attempt->hellos++;
     }
 }

@@ -288,6 +288,26 @@ def test_laptop_is_closed(lab):
         there("find ~ -mindepth 1 -delete")
 
 
+def test_drained_host(lab):
+    """Its name in the pool is not the one that it reports, and no new job starts there."""
+    with hosts(lab, "a", "b") as site:
+        a, b = site.hosts
+        site.configure(f"Host first\n  HostName {a.address}\n")
+        project(lab, "echo on $(uname -n); until [ -e ~/go ]; do sleep 0.1; done; echo loss=1", 4, "")
+        command = start(lab, "first,b", "--set", "slots=1", "--set", "idle=1s")
+        wait_for("both hosts", lambda: logged(lab, "on a") and logged(lab, "on b"))
+        assert "1 trial still runs" in lab.winnow("drain", "first").out
+        lab.write(a.home + "/go", "")
+        wait_for("the pool to pass it over",
+                 lambda: "unreachable or drained" in lab.winnow("explain", "hosts").out)
+        lab.write(b.home + "/go", "")
+        equal(command.wait(), 0, "exit status")
+        equal(len(logged(lab, "on a")), 1, "trials on the drained host")
+        assert "submit limit" not in command.err(), command.err()
+        for host in a, b:
+            os.unlink(host.home + "/go")
+
+
 def test_address_with_user_and_port(lab):
     with hosts(lab, "a") as site:
         site.configure("User nobody\nPort 1\n")

@@ -46,6 +46,8 @@ note("stopped" if stopped else "whole")
 # Three that set the limits; then some that are good, bad at once (above 0.5), bad from
 # the second rung on (0.3 to 0.5) and out of bounds between two rungs (0.25).
 VALUES = [0.5] * 3 + [0.1, 0.9, 0.4, 0.65, 0.05, 0.8, 0.25, 0.35, 0.7, 0.02]
+# The last ones wait at no agent, since the other may be free first.
+VALUES += [0.01] * 3
 
 
 def sweep_file(lab):
@@ -126,7 +128,7 @@ def cut_off(lab):
     coordinator, _ = lab.coordinator(endpoint)
     wait_for("the sweep", lambda: lab.state(sweep) == "finished")
     trials = check_stored(lab)
-    equal(noted(lab), away)
+    equal({number: noted(lab)[number] for number in away}, away)
     stopped = {n for n in range(3, 13) if away[n]["end"] == "stopped"}
     equal(stopped, {4, 5, 6, 8, 9, 10, 11})  # 9 is out of bounds, the rest worse than 0 to 2
     for number in stopped:

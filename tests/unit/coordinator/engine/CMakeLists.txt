@@ -4,6 +4,7 @@ target_link_libraries(engine_rig PUBLIC engine testlib)
 
 add_unit_test(engine test_engine.c LIBS engine_rig)
 add_unit_test(engine_drain test_engine_drain.c LIBS engine_rig)
+add_unit_test(engine_returns test_engine_returns.c LIBS engine_rig)
 add_unit_test(engine_holds test_engine_holds.c LIBS engine_rig)
 add_unit_test(engine_matrix test_engine_matrix.c LIBS engine_rig)
 add_unit_test(engine_notify test_engine_notify.c LIBS engine_rig)

@@ -311,8 +311,7 @@ static void test_restart_without_the_agent(void **state)
     rig_restart(&rig);
     rig_hello(&rig, 2, "b", 1, 1);
     assert_int_equal(rig_count(&rig, TO_AGENT_ASSIGN), 0); /* "a" has its lease */
-    rig_advance(&rig, RIG_LEASE_MS - 1);
-    rig_step(&rig, (struct event){ .kind = EV_HEARTBEAT, .peer = 2 });
+    rig_advance_heard(&rig, 2, RIG_LEASE_MS - 1);
     assert_int_equal(rig_count(&rig, TO_AGENT_ASSIGN), 0);
     rig_advance(&rig, 1);
     assert_int_equal(rig_message(&rig, TO_AGENT_ASSIGN, 0)->as.assign.key.attempt, 2);

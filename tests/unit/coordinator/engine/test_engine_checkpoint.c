@@ -305,8 +305,7 @@ static void test_what_moved_is_thrown_away(void **state)
     begins(&rig, 1, key(0, 1), false);
     rig_advance(&rig, RIG_LEASE_MS); /* a is silent */
     rig_hello(&rig, 2, "b", 1, 20);
-    rig_advance(&rig, RIG_LEASE_MS - 1);
-    heartbeat(&rig, 2);
+    rig_advance_heard(&rig, 2, RIG_LEASE_MS - 1);
     rig_advance(&rig, 1);
     assert_int_equal(last_of(&rig, REC_ASSIGNED)->key.trial, 0);
     begins(&rig, 2, key(0, 2), false);

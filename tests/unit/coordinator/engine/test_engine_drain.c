@@ -51,6 +51,29 @@ static void begin(struct rig *rig)
     assert_int_equal(rig->reply_code, ERR_OK);
 }
 
+static void test_a_host_is_drained_with_all_its_agents(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    static const char *const hosts[] = { "lab.example.org", "lab.example.org", "lab2" };
+    static const char *const ids[] = { "x", "y", "z" };
+    for (size_t i = 0; i < ARRAY_LEN(ids); i++) {
+        struct msg_hello hello = {
+            .agent_id = ids[i], .host = hosts[i], .boot = 1, .slots = 1
+        };
+        rig_step(&rig,
+                 (struct event){ .kind = EV_HELLO, .peer = i + 1, .as.hello = hello });
+    }
+    drain(&rig, "lab", false);
+    rig_restart(&rig);
+    assert_true(agent(&rig, "x")->drains_host && agent(&rig, "y")->drained);
+    assert_false(agent(&rig, "z")->drained);
+    drain(&rig, "lab", true);
+    assert_false(agent(&rig, "x")->drains_host || agent(&rig, "y")->drained);
+    rig_fini(&rig);
+}
+
 static void test_what_runs_ends_and_nothing_follows(void **state)
 {
     UNUSED(state);
@@ -111,7 +134,7 @@ static void test_which_agent(void **state)
     drain(&rig, "node8", false);
     assert_int_equal(rig.reply_code, ERR_OK);
     assert_true(agent(&rig, "node8-0a")->drained);
-    drain(&rig, "node", false);
+    drain(&rig, "nod", false);
     assert_int_equal(rig.reply_code, ERR_NOTFOUND);
     assert_non_null(strstr(rig.reply, "it matches 2 agents"));
     drain(&rig, "nodr7", false);
@@ -155,6 +178,7 @@ int main(void)
         cmocka_unit_test(test_it_outlives_restarts),
         cmocka_unit_test(test_prefetched_attempts_are_called_back),
         cmocka_unit_test(test_which_agent),
+        cmocka_unit_test(test_a_host_is_drained_with_all_its_agents),
         cmocka_unit_test(test_it_is_explained),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -83,8 +83,7 @@ static void test_no_prefetch_above_parallel(void **state)
     rig_submit(&rig, HEAD "name: p\nbudget: {trials: 20}\nrun: {parallel: 3}\n");
     rig_whole(&rig, 1, key(1, 0, 1), "acc", 1.0);
     rig_hello(&rig, 2, "b", 1, 1);
-    rig_advance(&rig, RIG_LEASE_MS - 1000);
-    rig_step(&rig, (struct event){ .kind = EV_HEARTBEAT, .peer = 2 });
+    rig_advance_heard(&rig, 2, RIG_LEASE_MS - 1000);
     rig_advance(&rig, 2000); /* a is silent; b gets one to run and one to wait */
     assert_int_equal(count(&rig, "p", TRIAL_RUNNING), 1);
     rig_clear(&rig);

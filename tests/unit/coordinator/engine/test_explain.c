@@ -435,7 +435,11 @@ static void test_suspect(void **state)
     rig_submit(&rig, SWEEP);
     rig_step(&rig, (struct event){ .kind = EV_PEER_LOST, .peer = 1 });
     rig_advance(&rig, 10000);
-    EXPECT(&rig, "s", 0, { EXPLAIN_AWAY, "agent 'a' is not connected", NULL });
+    EXPECT(&rig, "s", 0,
+           { EXPLAIN_AWAY,
+             "agent 'a' on node is not connected; its trials keep running, and may "
+             "move to another agent in 20 s",
+             NULL });
     struct explanation found;
     explain(rig.engine, "s", 0, &found);
     assert_true(found.trial.attempt.leased);
@@ -445,7 +449,7 @@ static void test_suspect(void **state)
     rig_advance(&rig, RIG_LEASE_MS);
     EXPECT(&rig, "s", 0,
            { EXPLAIN_SUSPECT,
-             "agent 'a', which has attempt 1, did not respond for 30 s", NULL },
+             "agent 'a' on node, which has attempt 1, does not respond", NULL },
            { EXPLAIN_NO_AGENT, "no agent", "winnow agent" });
     rig_fini(&rig);
 }
