@@ -126,6 +126,9 @@ void engine_await_return(struct engine *engine,
                          struct agent *agent,
                          const char *cause,
                          struct effects *effects);
+/* Agents that are cut off together reach the end of their leases one after another.
+ * This keeps the trials of the first from going to the others. */
+void engine_disconnect_overdue(struct engine *engine);
 /* `first` was just heard. `seen` is when its process was heard before; 0: never. */
 void engine_await_others(struct engine *engine,
                          const struct agent *first,

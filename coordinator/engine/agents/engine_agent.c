@@ -234,6 +234,7 @@ static void expire(struct engine *engine, struct agent *agent, struct effects *e
     agent_stop_expecting(engine, agent);
     agent_forget_peer(engine, agent);
     if (!list_is_empty(&agent->attempts)) {
+        engine_disconnect_overdue(engine);
         engine_warn(effects, agent->holder,
                     mem_printf("lost agent '%s'; attempts that it had: %zu", agent->id,
                                agent->attempts.len));

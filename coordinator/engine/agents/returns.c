@@ -70,6 +70,24 @@ static bool may_be_remote(const struct agent *agent)
     return (agent->holder == 0 || agent->job != 0) && agent->only_sweep == 0;
 }
 
+/* An agent sends a heartbeat three times in a lease. */
+static bool is_overdue(const struct engine *engine, struct mono seen)
+{
+    return mono_diff_ms(engine->now, seen) >= engine->lease_ms / 2;
+}
+
+void engine_disconnect_overdue(struct engine *engine)
+{
+    size_t pos = 0;
+    void *item = NULL;
+    while (map_u64_next(&engine->peers, &pos, NULL, &item)) {
+        const struct agent *agent = item;
+        if (may_be_remote(agent) && is_overdue(engine, agent->seen)) {
+            engine_on_peer_lost(engine, agent->peer);
+        }
+    }
+}
+
 static bool is_only_remote_agent(const struct engine *engine, const struct agent *agent)
 {
     size_t pos = 0;
@@ -92,8 +110,7 @@ static void find_silent(const struct engine *engine, agent_list *out)
     while (map_u64_next(&engine->agents, &pos, NULL, &item)) {
         struct agent *agent = item;
         if (!list_is_empty(&agent->attempts) && may_be_remote(agent)
-            && (agent->peer == 0
-                || mono_diff_ms(engine->now, agent->seen) >= engine->lease_ms / 2)
+            && (agent->peer == 0 || is_overdue(engine, agent->seen))
             && (agent->job == 0 || agent_job_runs(engine, agent))) {
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_push(out, agent);
@@ -110,9 +127,8 @@ void engine_await_others(struct engine *engine,
                          struct effects *effects)
 {
     bool is_new = seen.ns == 0;
-    bool may_end_outage = is_new
-                              ? is_only_remote_agent(engine, first)
-                              : mono_diff_ms(engine->now, seen) >= engine->lease_ms / 2;
+    bool may_end_outage =
+        is_new ? is_only_remote_agent(engine, first) : is_overdue(engine, seen);
     if (!may_end_outage || !may_be_remote(first)
         || mono_before(engine->now, engine->next_grace)) {
         return;

@@ -89,6 +89,21 @@ static void test_also_if_it_is_back_just_in_time(void **state)
     rig_fini(&rig);
 }
 
+static void test_no_trial_moves_to_an_agent_that_is_silent_too(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, A, "a", 1, 1);
+    rig_submit(&rig, ONE);
+    rig_advance(&rig, RIG_LEASE_MS / 3);
+    rig_hello(&rig, B, "b", 1, 1);
+    rig_advance(&rig, RIG_LEASE_MS * 2 / 3);
+    assert_int_equal(trial_of(&rig, 0)->state, TRIAL_QUEUED);
+    assert_int_equal(trial_of(&rig, 0)->attempts, 1);
+    rig_fini(&rig);
+}
+
 /* ---- the attempt that is ahead ---- */
 
 /* Attempt 1 has reported 0.5. Attempt 2 has ten entries, and a better value. */
@@ -194,6 +209,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_the_first_one_back_leaves_the_others_a_lease),
         TEST(test_also_if_it_is_back_just_in_time),
+        TEST(test_no_trial_moves_to_an_agent_that_is_silent_too),
         TEST(test_the_attempt_that_is_ahead_continues),
         TEST(test_otherwise_the_newer_one_does),
         TEST(test_a_withdrawn_number_is_not_used_again),
