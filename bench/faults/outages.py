@@ -14,7 +14,6 @@ import dataclasses
 import glob
 import hashlib
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -110,21 +109,21 @@ class Soak:
     def pause(self, seconds: float) -> None:
         time.sleep(seconds / ARGS.faster)
 
-    def start_agent(self, host: Any, *options: str) -> None:
-        """An agent needs its token only once."""
+    def start_agent(self, host: Any, token: str = "") -> None:
+        """An agent remembers where it has joined."""
         address = host.address.removesuffix("2") + "1"
+        join = f"--join {token} --connect tcp://{address}:5570" if token else ""
         subprocess.run(["ssh", host.name, "cd /var/tmp && exec >>agent.log 2>&1 </dev/null; nohup",
-                        os.environ["WINNOW_UNDER_TEST"], "agent --slots 2 --cache cache",
-                        f"--connect tcp://{address}:5570", *options, "&"],
+                        os.environ["WINNOW_UNDER_TEST"], "agent --slots 2 --cache cache", join, "&"],
                        env=self.lab.env, check=True)
 
     def start(self) -> None:
         lease, file = f"{LEASE_S * 1000:.0f}ms", self.lab.path("project/sweep.yaml")
         if ARGS.by_hand:
-            coordinator = self.lab.coordinator("tcp://0.0.0.0:5570", "--lease", lease, "--invite")[0]
-            coordinator.wait_out("--join")
+            coordinator, _ = self.lab.coordinator("tcp://0.0.0.0:5570", "--lease", lease, "--invite")
+            token = coordinator.wait_out(r"--join (\S+)\n").group(1)
             for host in self.hosts if not self.attempts() else []:
-                self.start_agent(host, re.findall(r"--join \S+", coordinator.out())[0])
+                self.start_agent(host, token)
             self.command = self.lab.start("submit", file, "--follow")
             return
         if ARGS.faster != 1:  # `run` has no option for the lease
