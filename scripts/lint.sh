@@ -50,6 +50,10 @@ if [ -n "$python" ]; then
     packages=$(chosen '^python/.*\.py$')
     [ -z "$packages" ] || printf '%s\n' "$packages" |
         xargs mypy --config-file python/mypy.ini --cache-dir "$cache/mypy-packages"
+    # calls of the public API, of which mypy must reject exactly the marked ones
+    calls=tests/e2e/python/typed_calls.py
+    [ -z "$packages$(chosen -x $calls)" ] ||
+        mypy --config-file python/mypy.ini --cache-dir "$cache/mypy-packages" $calls
 fi
 pools=$(chosen '^packaging/pools/')
 if [ -n "$pools" ]; then

@@ -5,19 +5,21 @@ from __future__ import annotations
 import dataclasses
 import os
 import pathlib
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from winnow._program import WinnowError, ask, home_options, run
 from winnow._table import Row, pandas_for
 from winnow._trial import Trial
 
 if TYPE_CHECKING:
+    from pandas import DataFrame
+
     from winnow._study import Study
 
 
 @dataclasses.dataclass(repr=False)
 class Plot:
-    """Notebooks show the SVG, and terminals the text."""
+    """The result of Study.plot(). Notebooks show its `svg`, and terminals its `text`."""
 
     svg: str
     text: str
@@ -29,6 +31,7 @@ class Plot:
         return self.svg[self.svg.index("<svg"):]
 
     def save(self, path: str | os.PathLike[str]) -> None:
+        """Writes the plot to `path`, which must end in .svg."""
         if not os.fspath(path).lower().endswith(".svg"):
             raise ValueError(f"the path is '{path}', expected one that ends in .svg")
         pathlib.Path(path).write_text(self.svg, encoding="utf-8")
@@ -60,7 +63,7 @@ def _row(trial: Trial) -> Row:
                for name, value in groups[group].items()}}
 
 
-def dataframe(study: Study) -> Any:
+def dataframe(study: Study) -> DataFrame:
     rows = list(map(_row, study.trials))
     return pandas_for(True).DataFrame(rows, columns=None if rows else ["number", "state", "value"])
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The public names of the package."""
+from winnow._analysis import Plot
 from winnow._inside import (params, report, should_stop, suggest, suggest_categorical,
                             suggest_float, suggest_int)
 from winnow._optimize import maximize, minimize
@@ -7,11 +8,11 @@ from winnow._program import ProgramNotFound, WinnowError
 from winnow._results import best, curves, exclude, runs, sweeps, table, trials
 from winnow._space import integers, log, uniform
 from winnow._study import Study, StudyEnded, StudyWaiting
-from winnow._trial import Trial, TrialPruned
+from winnow._trial import FinishedTrial, Trial, TrialPruned
 
-__all__ = [
-    "ProgramNotFound", "Study", "StudyEnded", "StudyWaiting", "Trial", "TrialPruned",
-    "WinnowError", "best", "curves", "exclude", "integers", "log", "maximize", "minimize",
-    "params", "report", "runs", "should_stop", "suggest", "suggest_categorical", "suggest_float",
-    "suggest_int", "sweeps", "table", "trials", "uniform",
+__all__ = [  # in the order of the manual
+    "minimize", "maximize", "uniform", "log", "integers", "Trial", "FinishedTrial", "Study", "Plot",
+    "sweeps", "trials", "runs", "curves", "best", "table", "exclude", "params", "report",
+    "should_stop", "suggest", "suggest_float", "suggest_int", "suggest_categorical",
+    "TrialPruned", "WinnowError", "StudyEnded", "StudyWaiting", "ProgramNotFound",
 ]

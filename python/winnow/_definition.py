@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import functools
 import hashlib
+import inspect
 import json
 import os
 import random
 import re
 import tempfile
-from collections.abc import Iterator, Mapping, Sequence
-from typing import Any, Union
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, TypeVar, Union, cast
 
 from winnow._choices import is_choice_list
 from winnow._names import builtin_value
@@ -19,11 +21,34 @@ from winnow._program import WinnowError
 from winnow._space import SearchSpace
 
 Goal = Union[str, Mapping[str, str], Sequence[str]]
+StrPath = Union[str, os.PathLike[str]]
+Section = Mapping[str, Any]
+Items = Union[str, Section, Sequence[Any]]  # a section that is a list, or its only item
+_Function = TypeVar("_Function", bound=Callable[..., object])
 
 GOALS = {"min": "min", "max": "max", "minimize": "min", "maximize": "max"}
 ANOTHER_STUDY = "pass name= to keep several studies in one home, or new=True to start from scratch"
 
 _DERIVES = re.compile(r"""\b(repeats|read)["']?\s*:""")
+
+
+def accepts_any_section(function: _Function) -> _Function:
+    """Moves unknown keywords into `sections`, because released scripts may pass any section of a
+    sweep file as a keyword. With **sections, type checkers would accept misspelt arguments."""
+    known = inspect.signature(function).parameters
+
+    @functools.wraps(function)
+    def call(*args: object, **keywords: Any) -> object:
+        others = {key: keywords.pop(key) for key in list(keywords) if key not in known}
+        keywords["sections"] = {**(keywords.get("sections") or {}), **others}
+        return function(*args, **keywords)
+
+    return cast(_Function, call)
+
+
+def given(sections: Section | None, **keywords: object) -> dict[str, Any]:
+    """The keyword arguments that were passed, and the other sections."""
+    return {**{key: one for key, one in keywords.items() if one is not None}, **(sections or {})}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -108,7 +133,7 @@ def from_space(space: SearchSpace, name: str, goal: Goal, sections: Mapping[str,
     for key in ("direction", "directions", "study_name", "storage", "n_trials", "n_jobs"):
         if key in sections:
             raise WinnowError(f"unknown argument '{key}': winnow has goal=, name= and home=, and "
-                              "minimize() also has trials= and jobs=")
+                              "minimize() and optimize() have n_trials= and n_jobs=")
     if sections.get("enqueue") and not space.params:
         raise WinnowError("enqueue needs declared parameters: pass them as the search space, with "
                           "open=True")

@@ -9,7 +9,7 @@ import socket
 import subprocess
 import sys
 from collections.abc import Iterable, Mapping
-from typing import Any
+from typing import Any, TypeVar, Union, cast
 
 from winnow._choices import Choices
 from winnow._definition import json_value
@@ -17,12 +17,15 @@ from winnow._names import escape_name
 from winnow._program import WinnowError, error_from, program
 from winnow._ranges import float_range, int_range
 
+Choice = TypeVar("Choice")
+Json = Union[None, bool, int, float, str, list[Any], dict[str, Any]]
+
 REPLY_BYTES_MAX = 65536
 _UNSET: Any = object()
 
 
 def params() -> dict[str, Any]:
-    """Returns the current trial's parameters, or an empty dict outside a trial."""
+    """Returns the parameters of the current trial of `winnow run`, or an empty dict outside one."""
     path = os.environ.get("WINNOW_PARAMS")
     if not path:
         return {}
@@ -50,7 +53,7 @@ def ask_agent(environment: Mapping[str, str], verb: str, kind: str = "", name: s
 
 
 def report(step: int | None = None, **metrics: float) -> None:
-    """Logs metrics, as in report(loss=0.3, step=4). Outside a trial, prints them."""
+    """Logs `metrics` at a `step`, as in report(loss=0.3, step=4). Outside a trial, prints them."""
     for name, value in metrics.items():
         number = float(value)
         if not os.environ.get("WINNOW_SOCKET"):
@@ -78,11 +81,15 @@ def should_stop() -> bool:
     return done.returncode == 0
 
 
-def suggest(name: str, spec: Mapping[str, Any], value: Any = _UNSET, *,
-            default: Any = _UNSET) -> Any:
-    """Returns the trial's value for a parameter that is written as in a sweep file, such as
-    {"float": [0, 1]}. `value` records a value that the program chose itself. Outside a trial,
-    the result is `value` or `default`."""
+def suggest(name: str, spec: Mapping[str, Any], value: Choice = _UNSET, *,
+            default: Choice = _UNSET) -> Json | Choice:
+    """Returns the trial's value for the parameter `name`, whose `spec` is written as in a sweep
+    file, such as {"float": [0, 1]}. `value` records a value that the program chose itself. Outside
+    a trial, the result is `value` or `default`."""
+    return cast(Json, _suggest(name, spec, value, default))
+
+
+def _suggest(name: str, spec: Mapping[str, Any], value: Any = _UNSET, default: Any = _UNSET) -> Any:
     if not os.environ.get("WINNOW_SOCKET"):
         if value is _UNSET and default is _UNSET:
             raise WinnowError(f"cannot suggest '{name}' outside a trial: start the program with "
@@ -98,23 +105,25 @@ def suggest(name: str, spec: Mapping[str, Any], value: Any = _UNSET, *,
 
 def suggest_float(name: str, low: float, high: float, *, step: float | None = None,
                   log: bool = False, default: float = _UNSET) -> float:
-    """Like Trial.suggest_float. Outside a trial, returns `default`."""
-    return float(suggest(escape_name(name), float_range(name, low, high, step, log),
-                         default=default))
+    """Like Trial.suggest_float(). Outside a trial, returns `default`."""
+    return float(_suggest(escape_name(name), float_range(name, low, high, step, log),
+                          default=default))
 
 
 def suggest_int(name: str, low: int, high: int, step: int = 1, log: bool = False, *,
                 default: int = _UNSET) -> int:
-    """Like Trial.suggest_int. Outside a trial, returns `default`."""
-    return int(suggest(escape_name(name), int_range(name, low, high, step, log), default=default))
+    """Like Trial.suggest_int(). Outside a trial, returns `default`."""
+    return int(_suggest(escape_name(name), int_range(name, low, high, step, log), default=default))
 
 
-def suggest_categorical(name: str, choices: Iterable[Any], *, default: Any = _UNSET) -> Any:
-    """Like Trial.suggest_categorical. Outside a trial, returns `default`."""
+def suggest_categorical(name: str, choices: Iterable[Choice], *,
+                        default: Choice = _UNSET) -> Choice:
+    """Like Trial.suggest_categorical(). Outside a trial, returns `default`."""
     known = Choices(name, choices)
-    value = suggest(escape_name(name), {"choice": known.encoded}, default=default)
+    value = _suggest(escape_name(name), {"choice": known.encoded}, default=default)
     # A sweep file that declares the parameter has lists where Python has tuples.
-    return value if value is default else Choices(name, known.objects, lists=True).decode(value)
+    return default if value is default else (
+        cast(Choice, Choices(name, known.objects, lists=True).decode(value)))
 
 
 def _json(value: Any) -> str:

@@ -9,9 +9,10 @@ import math
 import os
 import sys
 import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
+from winnow._definition import Goal, Items, Section, StrPath, accepts_any_section, given
 from winnow._dependencies import knows_bytecode
 from winnow._function_check import FunctionCheck
 from winnow._gpus import worker_environments
@@ -22,9 +23,9 @@ from winnow._progress import Progress
 from winnow._ranges import allows, describe
 from winnow._reads import ReadObserver, named_files
 from winnow._space import Param, Space
-from winnow._study import Study, StudyEnded, StudyWaiting
+from winnow._study import NAME_DEFAULT, Study, StudyEnded, StudyWaiting
 from winnow._study_choice import open_study
-from winnow._trial import Catch, Objective, Pruning, Trial
+from winnow._trial import Exceptions, FinishedTrial, Objective, Pruning, Trial
 from winnow._warn import warn
 from winnow._worker_variables import WorkerVariables
 from winnow._workers import POLL_S, CallingThread, Outcome, Processes, Task, Threads, Workers
@@ -45,7 +46,7 @@ class Options:
     timeout: float | None = None
     jobs: int = 1
     processes: bool = False
-    catch: Iterable[type[BaseException]] | type[BaseException] = ()
+    catch: Exceptions = ()
     callbacks: Sequence[Callable[[Study, Trial], object]] = ()
     progress: bool | None = None
     collect_garbage: bool = False
@@ -222,18 +223,32 @@ def _attach_trials(error: BaseException, study: Study) -> None:
               'attribute; pass home="DIRECTORY" to store and resume a search', file=sys.stderr)
 
 
-def _search(function: Objective, space: Space | None, trials: int | None, options: Options,
-            arguments: dict[str, Any]) -> Trial:
+def _with_budget(arguments: dict[str, Any], trials: int | None, options: Options) -> dict[str, Any]:
     """Makes `trials` the study's budget, so that it is shared by all processes and by calls with
     the same home."""
     if trials is not None and trials < 1:
         raise ValueError("trials must be at least 1")
-    budget = arguments.get("budget", {"trials": TRIALS_DEFAULT})
+    budget = arguments.get("budget", {"trials": TRIALS_DEFAULT} if options.n_trials is None else {})
     if isinstance(budget, Mapping):
         budget = dict(budget) if trials is None else {**budget, "trials": trials}
         options.budget = budget.get("trials")
-    with open_study(function, space, {**arguments, "budget": budget},
-                    options.check_function) as study:
+    return {**arguments, "budget": budget}
+
+
+def _search(function: Objective, space: Space | None, trials: int | None, n_trials: int | None,
+            jobs: int | None, n_jobs: int | None, processes: bool, timeout: float | None,
+            catch: Exceptions, progress: bool | None, check_function: bool, goal: Goal,
+            **of_study: Any) -> FinishedTrial:
+    if trials is not None and n_trials is not None:
+        raise TypeError("pass either trials (in the whole study) or n_trials (in this call)")
+    if jobs is not None and n_jobs is not None:
+        raise TypeError("pass either jobs or n_jobs, which mean the same")
+    jobs = n_jobs if jobs is None else jobs
+    options = Options(n_trials=n_trials, timeout=timeout, jobs=1 if jobs is None else jobs,
+                      processes=processes, catch=catch, progress=progress,
+                      check_function=check_function)
+    arguments = _with_budget({"goal": goal, **given(**of_study)}, trials, options)
+    with open_study(function, space, arguments, options.check_function) as study:
         try:
             optimize(study, function, options)
         except BaseException as error:
@@ -244,37 +259,53 @@ def _search(function: Objective, space: Space | None, trials: int | None, option
         return study.best_trial
 
 
+@accepts_any_section
 def minimize(function: Objective, space: Space | None = None, trials: int | None = None, *,
-             jobs: int = 1, processes: bool = False, timeout: float | None = None,
-             catch: Catch = (), progress: bool | None = None, check_function: bool = True,
-             **options: Any) -> Trial:
-    """Minimizes function(trial) in `trials` trials (default: 100) and returns the best one.
+             n_trials: int | None = None, jobs: int | None = None, n_jobs: int | None = None,
+             processes: bool = False, timeout: float | None = None, catch: Exceptions = (),
+             progress: bool | None = None, check_function: bool = True, home: StrPath | None = None,
+             name: str = NAME_DEFAULT, goal: Goal = "min", new: bool = False,
+             connect: str | None = None, key: StrPath | None = None, seed: int | None = None,
+             search: Section | None = None, stop: Section | None = None,
+             budget: Section | None = None, constraints: Items | None = None,
+             enqueue: Items | None = None, repeats: int | Section | None = None,
+             open: bool | None = None, forbid: Items | None = None, order: Items | None = None,
+             sum: Items | None = None, run: Section | None = None, experiment: str | None = None,
+             tags: Mapping[str, str] | None = None,
+             sections: Section | None = None) -> FinishedTrial:
+    """Minimizes a function and returns the best trial, whose `study` has all trials.
 
-    Without a space, the function defines its parameters with trial.suggest_float() and the like.
-    `jobs` trials run concurrently, in threads or, with `processes=True`, in forked processes. No
-    trial starts after `timeout` seconds. If the function returns None or NaN, or raises one of the
-    exceptions in `catch`, the trial fails and the search continues. Other exceptions end it.
+    `home` and the arguments after it are those of Study.
 
-    Other keyword arguments are passed to Study. With home="lab", results are stored, and calling
-    again resumes until there are `trials` in total. If the function has changed, an unfinished
-    study continues with a warning, and a finished one is followed by another, unless
-    check_function=False. seed=7 makes the search repeatable. Sections of a sweep file are accepted
-    too, such as search={"sampler": "tpe"} or stop={"pruner": "asha"}.
-
-    The result's `study` has all trials, trials_dataframe(), importance() and plot().
+    Args:
+        function: Takes a Trial and returns its value. If that is None or NaN, the trial fails.
+        space: The parameters by name. Omit it if the function calls trial.suggest_float() etc.
+        trials: Number of finished or pruned trials in the study, 100 by default. With `home`, a
+            later call resumes until it is reached.
+        n_trials: Instead of `trials`, as in Optuna: the trials of this call, failed ones too.
+        jobs, n_jobs: Number of concurrent trials, 1 by default; -1 is one per CPU.
+        processes: Run them in forked processes instead of threads, for CPU-bound functions.
+        timeout: Start no trial after this many seconds.
+        catch: One or several exception types that fail only the trial. Others end the search.
+        progress: Show the progress. By default, terminals and notebooks do.
+        check_function: Warn, or start another study, if the stored results are of another function.
     """
-    return _search(function, space, trials,
-                   Options(timeout=timeout, jobs=jobs, processes=processes, catch=catch,
-                           progress=progress, check_function=check_function),
-                   {"goal": "min", **options})
+    return _search(**locals())
 
 
+@accepts_any_section
 def maximize(function: Objective, space: Space | None = None, trials: int | None = None, *,
-             jobs: int = 1, processes: bool = False, timeout: float | None = None,
-             catch: Catch = (), progress: bool | None = None, check_function: bool = True,
-             **options: Any) -> Trial:
-    """Like minimize, but returns the trial with the highest value."""
-    return _search(function, space, trials,
-                   Options(timeout=timeout, jobs=jobs, processes=processes, catch=catch,
-                           progress=progress, check_function=check_function),
-                   {"goal": "max", **options})
+             n_trials: int | None = None, jobs: int | None = None, n_jobs: int | None = None,
+             processes: bool = False, timeout: float | None = None, catch: Exceptions = (),
+             progress: bool | None = None, check_function: bool = True, home: StrPath | None = None,
+             name: str = NAME_DEFAULT, goal: Goal = "max", new: bool = False,
+             connect: str | None = None, key: StrPath | None = None, seed: int | None = None,
+             search: Section | None = None, stop: Section | None = None,
+             budget: Section | None = None, constraints: Items | None = None,
+             enqueue: Items | None = None, repeats: int | Section | None = None,
+             open: bool | None = None, forbid: Items | None = None, order: Items | None = None,
+             sum: Items | None = None, run: Section | None = None, experiment: str | None = None,
+             tags: Mapping[str, str] | None = None,
+             sections: Section | None = None) -> FinishedTrial:
+    """Like minimize(), but returns the trial with the highest value."""
+    return _search(**locals())

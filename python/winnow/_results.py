@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import json
-import os
 import warnings
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING, Any, Literal, Union, overload
 
+from winnow._definition import StrPath
 from winnow._program import WinnowError, ask, home_options, run
 from winnow._table import (Row, cell_frame, pandas_for, parse_logged_params, restore_floats,
                            restore_statistics, run_frame, trial_frame)
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
+
+Names = Union[str, Iterable[str]]
 
 TRIAL_FIELDS = ("number", "state", "value", "step", "run_id", "start_time", "end_time")
 RUN_FIELDS = ("run_id", "parent_id", "name", "status", "kind", "number", "experiment_id",
@@ -63,20 +68,35 @@ def _use_logged_params(rows: list[Row], source: str, home: list[str]) -> None:
     parse_logged_params(rows)
 
 
-def sweeps(home: str | os.PathLike[str] | None = None) -> list[dict[str, Any]]:
-    """Returns the sweeps of a home, newest first."""
-    found: list[dict[str, Any]] = ask("ls", *home_options(home))
+def sweeps(home: StrPath | None = None) -> list[Row]:
+    """Returns the sweeps in `home`, newest first."""
+    found: list[Row] = ask("ls", *home_options(home))
     return found
 
 
-def trials(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
-           filter: str | None = None, frame: bool | None = None, metric: str | None = None,
-           goal: str | None = None) -> Any:
-    """Returns the trials of a sweep or logged parent, optionally filtered with MLflow's syntax.
+@overload
+def trials(sweep: str = ..., home: StrPath | None = ..., *, filter: str | None = ...,
+           metric: str | None = ..., goal: str | None = ...,
+           frame: Literal[False]) -> list[Row]: ...
 
-    If pandas is installed, the result is a DataFrame with a column `params.NAME` per parameter
-    and `metrics.NAME` per metric. Otherwise it is a list of dicts. Pass `frame` to choose
-    explicitly. `metric` and `goal` choose the objective, as for best().
+
+@overload
+def trials(sweep: str = ..., home: StrPath | None = ..., *, filter: str | None = ...,
+           metric: str | None = ..., goal: str | None = ...,
+           frame: Literal[True] | None = ...) -> DataFrame: ...
+
+
+def trials(sweep: str = "last", home: StrPath | None = None, *, filter: str | None = None,
+           metric: str | None = None, goal: str | None = None,
+           frame: bool | None = None) -> DataFrame | list[Row]:
+    """Returns a row per trial, with `params.NAME` and the latest values as `metrics.NAME`.
+
+    Args:
+        sweep: A sweep, logged parent or experiment.
+        home: The directory that stores it; by default $WINNOW_HOME or .winnow.
+        filter: A condition in MLflow's search syntax.
+        metric, goal: The objective, and "min" or "max". For logged runs, it is remembered.
+        frame: Return a DataFrame (the default if pandas is installed), or else a list of dicts.
     """
     pandas = pandas_for(frame)
     rows: list[Row] = _ask_trials(
@@ -87,16 +107,29 @@ def trials(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
     return rows if pandas is None else trial_frame(pandas, rows, TRIAL_FIELDS)
 
 
-def runs(parent: str | None = None, home: str | os.PathLike[str] | None = None, *,
-         descendants: bool = False, experiment: str | int | Iterable[str | int] | None = None,
-         filter: str | None = None, order_by: str | Iterable[str] | None = None,
-         limit: int | None = None, frame: bool | None = None) -> Any:
-    """Returns all matching runs, newest first, with their parameters, metrics and tags.
+@overload
+def runs(parent: str | None = ..., home: StrPath | None = ..., *, descendants: bool = ...,
+         experiment: str | int | Iterable[str | int] | None = ..., filter: str | None = ...,
+         order_by: Names | None = ..., limit: int | None = ...,
+         frame: Literal[False]) -> list[Row]: ...
+
+
+@overload
+def runs(parent: str | None = ..., home: StrPath | None = ..., *, descendants: bool = ...,
+         experiment: str | int | Iterable[str | int] | None = ..., filter: str | None = ...,
+         order_by: Names | None = ..., limit: int | None = ...,
+         frame: Literal[True] | None = ...) -> DataFrame: ...
+
+
+def runs(parent: str | None = None, home: StrPath | None = None, *, descendants: bool = False,
+         experiment: str | int | Iterable[str | int] | None = None, filter: str | None = None,
+         order_by: Names | None = None, limit: int | None = None,
+         frame: bool | None = None) -> DataFrame | list[Row]:
+    """Returns a row per run, newest first, with `params.NAME`, `metrics.NAME` and `tags.NAME`.
 
     `parent` selects the children of a sweep or run, or with `descendants` all runs below it.
-    `experiment` is a name or id, or several. `filter` and `order_by` use MLflow's search syntax.
-    The result is a DataFrame or a list of dicts, as for trials().
-    """
+    `experiment` is a name or id, or several. `order_by` sorts, as in "metrics.acc desc", and
+    `limit` is the maximum number of rows. Other arguments are those of trials()."""
     pandas = pandas_for(frame)
     words = ["runs", *home_options(home), *_option("parent", parent), *_option("filter", filter),
              *_option("limit", limit), *(["--descendants"] if descendants else [])]
@@ -114,15 +147,22 @@ def runs(parent: str | None = None, home: str | os.PathLike[str] | None = None, 
     return rows if pandas is None else run_frame(pandas, rows, RUN_FIELDS)
 
 
-def curves(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | None = None, *,
-           metrics: str | Iterable[str] | None = None, filter: str | None = None,
-           frame: bool | None = None) -> Any:
-    """Returns every metric point as a row of run, number, metric, step, value and time.
+@overload
+def curves(source: Names = ..., home: StrPath | None = ..., *, metrics: Names | None = ...,
+           filter: str | None = ..., frame: Literal[False]) -> list[Row]: ...
 
-    `source` is a sweep or logged parent, whose trials `filter` may select, or a list of runs.
-    `metrics` is a name or several; the default is all. The attempts of a resumed trial form one
-    curve. The result is a DataFrame or a list of dicts, as for trials().
-    """
+
+@overload
+def curves(source: Names = ..., home: StrPath | None = ..., *, metrics: Names | None = ...,
+           filter: str | None = ..., frame: Literal[True] | None = ...) -> DataFrame: ...
+
+
+def curves(source: Names = "last", home: StrPath | None = None, *, metrics: Names | None = None,
+           filter: str | None = None, frame: bool | None = None) -> DataFrame | list[Row]:
+    """Returns a row per metric point, with `run`, `number`, `metric`, `step`, `value` and `time`.
+
+    `source` is a sweep, logged parent or list of runs, and `metrics` limits the metrics. A trial's
+    attempts form one curve. Other arguments are those of trials()."""
     pandas = pandas_for(frame)
     numbers: dict[str, int] = {}
     if isinstance(source, str):
@@ -163,29 +203,41 @@ def _curve_columns(text: str, numbers: dict[str, int]) -> dict[str, list[Any]]:
     return columns
 
 
-def best(sweep: str = "last", home: str | os.PathLike[str] | None = None, *,
-         metric: str | None = None, goal: str | None = None) -> dict[str, Any]:
-    """Returns the best trial of a sweep, logged parent or experiment.
-
-    `metric` and `goal` ("min" or "max") choose the objective. For logged runs the choice is
-    remembered, and a warning names an objective that was not passed.
-    """
+def best(sweep: str = "last", home: StrPath | None = None, *, metric: str | None = None,
+         goal: str | None = None) -> Row:
+    """Returns the best trial as a dict. The arguments are those of trials()."""
     found: Row = _ask_trials(["best", sweep, *home_options(home), *_option("metric", metric),
                               *_option("goal", goal)])
     return found
 
 
-def table(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | None = None, *,
-          by: str | Iterable[str] | None = None, over: str | Iterable[str] | None = None,
-          show: str | Iterable[str] | None = None, metric: str | None = None,
-          goal: str | None = None, read: str | None = None, filter: str | None = None,
-          frame: bool | None = None) -> Any:
-    """Returns a row for each cell of `winnow table`, with each metric's mean, std and runs.
+@overload
+def table(source: Names = ..., home: StrPath | None = ..., *, by: Names | None = ...,
+          over: Names | None = ..., show: Names | None = ..., metric: str | None = ...,
+          goal: str | None = ..., read: str | None = ..., filter: str | None = ...,
+          frame: Literal[False]) -> list[Row]: ...
 
-    `source` is a sweep, logged parent or experiment, or several. The parameters in `by` are
-    compared, seeds and folds (or those in `over`) are averaged, and the others are selected by
-    the objective. `show` limits the metrics. Notes, such as on failed runs, become warnings.
-    The result is a DataFrame or a list of dicts, as for trials().
+
+@overload
+def table(source: Names = ..., home: StrPath | None = ..., *, by: Names | None = ...,
+          over: Names | None = ..., show: Names | None = ..., metric: str | None = ...,
+          goal: str | None = ..., read: str | None = ..., filter: str | None = ...,
+          frame: Literal[True] | None = ...) -> DataFrame: ...
+
+
+def table(source: Names = "last", home: StrPath | None = None, *, by: Names | None = None,
+          over: Names | None = None, show: Names | None = None, metric: str | None = None,
+          goal: str | None = None, read: str | None = None, filter: str | None = None,
+          frame: bool | None = None) -> DataFrame | list[Row]:
+    """Returns a row per cell of `winnow table`. Notes, such as on failed runs, become warnings.
+
+    Args:
+        source: A sweep, logged parent or experiment, or several.
+        by, over: The parameters to compare, and those to average (by default seeds and folds). The
+            others are selected by the objective.
+        show: The metrics to include; by default all.
+        read: Which reported value is a run's result, such as "last" or "best".
+        home, metric, goal, filter, frame: As in trials().
     """
     pandas = pandas_for(frame)
     sources = _listed(source)
@@ -207,13 +259,12 @@ def table(source: str | Iterable[str] = "last", home: str | os.PathLike[str] | N
 
 
 def exclude(sweep: str, trials: int | str | Iterable[int | str] | None = None,
-            home: str | os.PathLike[str] | None = None, *, where: str | None = None,
-            reason: str | None = None, undo: bool = False) -> list[int]:
-    """Has the results of some trials ignored, and returns the numbers of those that changed.
+            home: StrPath | None = None, *, where: str | None = None, reason: str | None = None,
+            undo: bool = False) -> list[int]:
+    """Excludes trials from the results, and returns the numbers of those that changed.
 
-    `trials` are numbers or ranges such as "3-9", and `where` is an expression such as
-    "value <= 0". The trials stay listed, with `excluded` set. `undo` lets them count again.
-    """
+    `trials` are numbers or ranges such as "3-9", and `where` is an expression such as "value <= 0".
+    `reason` is stored, and `undo` includes them again. Other arguments are those of trials()."""
     numbers = [] if trials is None else _listed(trials)
     if trials is not None and not numbers:
         return []  # an empty selection must not mean all trials

@@ -25,20 +25,23 @@ _WORDS = {"None": "null", "True": "true", "False": "false", "inf": "'Infinity'",
 
 def log(low: float, high: float, *, when: str | None = None, guess: float | None = None,
         fidelity: bool = False) -> Param:
-    """A log-uniform parameter with positive bounds. It is an integer if both bounds are."""
+    """Like uniform(), on a log scale. The bounds are positive; two integers make it an integer."""
     return _numeric(builtin_value(low), builtin_value(high), None, when, "log", guess, fidelity)
 
 
 def uniform(low: float, high: float, *, step: float | None = None,
             when: str | None = None, guess: float | None = None, fidelity: bool = False) -> Param:
-    """A uniform float parameter. `when` makes it conditional on other parameters, as in
-    "opt == sgd". The first trial uses `guess`. A `fidelity` starts low, for cheap trials."""
+    """A uniform float parameter from `low` to `high`, optionally in steps of `step`.
+
+    `when` is a condition, such as `opt == sgd`; test for the parameter with `"momentum" in trial`.
+    The first trial uses `guess`. A `fidelity` starts low, for cheap trials: the study needs a
+    budget, and only a trial at `high` can be its best."""
     return _numeric(float(low), float(high), step, when, None, guess, fidelity)
 
 
 def integers(low: int, high: int, *, step: int | None = None, when: str | None = None,
              guess: int | None = None, fidelity: bool = False) -> Param:
-    """An integer parameter from low to high, inclusive."""
+    """Like uniform(), for an integer. Both bounds are included."""
     return _numeric(*integer_bounds(low, high), step, when, None, guess, fidelity)
 
 

@@ -12,21 +12,26 @@ import tempfile
 import threading
 import weakref
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any, cast
 
 from winnow import _analysis
+from winnow._analysis import Plot
 from winnow._channel import Local, Remote, Suspended, open_channel, opening, socket_path
 from winnow._choices import resolve
-from winnow._definition import ANOTHER_STUDY, Goal, from_file, from_space, json_value
+from winnow._definition import (ANOTHER_STUDY, Goal, Items, Section, StrPath, accepts_any_section,
+                                from_file, from_space, given, json_value)
 from winnow._interrupts import uninterrupted
 from winnow._ledger import Message
 from winnow._program import WinnowError, ask, run, where_options
 from winnow._ranges import allows
 from winnow._space import SearchSpace, Space
-from winnow._trial import COPY_FIRST, Catch, Objective, Trial
+from winnow._trial import COPY_FIRST, Exceptions, FinishedTrial, Objective, Trial
 from winnow._trial_tags import attr_tags, choice_tag, read_attrs, read_choice
 from winnow._values import NoResult, read_results, state_named
 from winnow._warn import warn
+
+if TYPE_CHECKING:
+    from pandas import DataFrame
 
 NAME_DEFAULT = "study"
 CAUSE_CHARS_MAX = 200
@@ -49,21 +54,40 @@ def _remove_home(path: str, pid: int) -> None:
 
 
 class Study:
-    """A search whose trials run in your own processes.
+    """A search whose trials run in your own processes. It is thread-safe, fork-safe and picklable.
 
-    `study` is the path of a sweep file, or a search space as a dict. Without it, the trials define
-    their parameters by calling suggest_float() and the like. With `home`, every change is on disk
-    before the call returns, and opening the study again resumes it. Several processes may open
-    the same home. A study is thread-safe, survives a fork, and can be pickled.
-
-    With `connect` and the key file `key`, the coordinator at that address stores the study.
+    Args:
+        study: A search space, the path of a sweep file, or None for define-by-run.
+        home: The directory that stores every change. Opening the study again resumes it.
+        name: The study's name in the home.
+        goal: "min" or "max". Several objectives are a dict by name, or a list for `value0` etc.
+        new: Start from scratch, and keep the old study.
+        connect, key: The address and key file of a coordinator that stores the study instead.
+        seed: Makes the search repeatable, with one job.
+        search, stop: The sampler and the pruner, such as {"sampler": "tpe"} and {"pruner": "asha"}.
+        budget: When the study ends, such as {"trials": 50}.
+        constraints: Such as ["size < 1"]. The result is then a dict that includes `size`.
+        enqueue: Points to run first, such as [{"lr": 1e-3}].
+        repeats: Run each point several times. Results show one trial with the mean.
+        open: Let trials add parameters to the search space.
+        forbid, order, sum, run, experiment, tags: As in a sweep file.
+        sections: Other sections of a sweep file, such as {"import": {"sweep": "earlier"}}.
     """
 
-    def __init__(self, study: str | os.PathLike[str] | Space | SearchSpace | None = None, *,
-                 home: str | os.PathLike[str] | None = None, name: str = NAME_DEFAULT,
-                 goal: Goal = "min", new: bool = False, connect: str | None = None,
-                 key: str | os.PathLike[str] | None = None, seed: int | None = None,
-                 **sections: Any) -> None:
+    @accepts_any_section
+    def __init__(self, study: StrPath | Space | SearchSpace | None = None, *,
+                 home: StrPath | None = None, name: str = NAME_DEFAULT, goal: Goal = "min",
+                 new: bool = False, connect: str | None = None, key: StrPath | None = None,
+                 seed: int | None = None, search: Section | None = None,
+                 stop: Section | None = None, budget: Section | None = None,
+                 constraints: Items | None = None, enqueue: Items | None = None,
+                 repeats: int | Section | None = None, open: bool | None = None,
+                 forbid: Items | None = None, order: Items | None = None, sum: Items | None = None,
+                 run: Section | None = None, experiment: str | None = None,
+                 tags: Mapping[str, str] | None = None, sections: Section | None = None) -> None:
+        sections = given(sections, search=search, stop=stop, budget=budget, constraints=constraints,
+                         enqueue=enqueue, repeats=repeats, open=open, forbid=forbid, order=order,
+                         sum=sum, run=run, experiment=experiment, tags=tags)
         if seed is not None:
             sections["search"] = {**sections.get("search", {}), "seed": seed}
         if home is not None and connect is not None:
@@ -240,7 +264,8 @@ class Study:
     # ---- running trials ----
 
     def enqueue(self, params: Mapping[str, Any]) -> None:
-        """Runs a point before the sampler's next one, even if the budget is exhausted."""
+        """Runs the point `params` next, even beyond the budget. It sets all active parameters, or
+        in define-by-run any known ones."""
         if not isinstance(params, Mapping):
             raise TypeError(f"the point is {params!r}, expected a dict of parameters")
         point = json.loads(json.dumps(self._space.encode_point(params), default=json_value))
@@ -252,10 +277,7 @@ class Study:
         self._request({"enqueue": [point]})
 
     def ask(self) -> Trial:
-        """Returns the next trial.
-
-        Raises StudyEnded if there are no more, or StudyWaiting if a running trial must end first.
-        """
+        """Returns the next trial, or raises StudyEnded or StudyWaiting."""
         response = self._request({"ask": True, "thread": threading.get_ident()})
         if "done" in response:
             raise StudyEnded(f"the study has ended: {response['done']}")
@@ -266,8 +288,8 @@ class Study:
         return self._assigned_trial(response)
 
     def claim(self, number: int) -> Trial:
-        """Returns a trial that ask() returned earlier and that has no result yet, for example
-        before this program was restarted."""
+        """Returns the open or interrupted trial `number`, as after a restart; tell() also
+        claims it. An interrupted one continues as a new attempt, with a new learning curve."""
         return self._assigned_trial(self._request({"claim": operator.index(number),
                                                    "thread": threading.get_ident()}))
 
@@ -288,9 +310,9 @@ class Study:
     def tell(self, trial: Trial | int,
              value: float | Sequence[float] | Mapping[str, float] | None = None,
              state: str | None = None) -> None:
-        """Ends a trial with its value. With several objectives, that is a tuple in their order or
-        a dict by name. If a value is None or NaN, the trial fails. `state` may be "pruned" or
-        "failed"."""
+        """Ends a `trial`, given as such or by number, with its `value`. With several objectives,
+        that is a tuple in their order or a dict by name. If a value is None or NaN, the trial
+        fails. `state` may be "pruned" or "failed" instead of finished."""
         if isinstance(trial, Trial) and trial._study_id not in (None, self._info["id"]):
             raise WinnowError(f"trial {trial.number} belongs to another study: call tell() on the "
                               "study whose ask() returned it")
@@ -359,12 +381,19 @@ class Study:
         return first
 
     def optimize(self, func: Objective, n_trials: int | None = None,
-                 timeout: float | None = None, n_jobs: int = 1, catch: Catch = (),
+                 timeout: float | None = None, n_jobs: int = 1, catch: Exceptions = (),
                  callbacks: Sequence[Callable[[Study, Trial], object]] | None = (),
                  show_progress_bar: bool | None = None, *, gc_after_trial: bool = False,
                  check_function: bool = True) -> None:
-        """Calls func(trial) until `n_trials` have ended, `timeout` seconds have passed, or the
-        study's budget is exhausted. Warns if it has results of another function."""
+        """Runs trials until a limit is reached or the study's budget is exhausted.
+
+        Args:
+            func, timeout, n_jobs, catch, show_progress_bar: As in minimize().
+            n_trials: Number of trials in this call, failed ones included.
+            callbacks: Functions that are called with the study and each trial that has ended.
+            gc_after_trial: Run the garbage collector after each trial.
+            check_function: Warn if the study has results of another function.
+        """
         from winnow._optimize import Options, optimize
         optimize(self, func, Options(
             n_trials=n_trials, timeout=timeout, jobs=n_jobs, catch=catch, callbacks=callbacks or (),
@@ -419,17 +448,20 @@ class Study:
             rows = [{**row, "tags": tags.get(row["run_id"], {})} for row in rows]
         return [self._ended_trial(row) for row in rows]
 
-    def trials_dataframe(self) -> Any:
-        """A pandas DataFrame with the columns number, state, value and params.NAME."""
+    def trials_dataframe(self) -> DataFrame:
+        """Returns the columns `number`, `state`, `value`, `params.NAME`, `user_attrs.KEY` and, for
+        several results, `metrics.NAME`."""
         return _analysis.dataframe(self)
 
     def importance(self, metric: str | None = None) -> dict[str, float | None]:
-        """As `winnow importance`, the most important first. None: no effect was detected."""
+        """Returns each parameter's importance for the objective or `metric`, highest first, as
+        `winnow importance` does. None means that no effect was detected."""
         return _analysis.importance(self, metric)
 
-    def plot(self, kind: str = "history", *params: str,
-             metric: str | None = None) -> _analysis.Plot:
-        """As `winnow plot`, such as plot("contour", "lr", "depth"). It shows in a notebook."""
+    def plot(self, kind: str = "history", *params: str, metric: str | None = None) -> Plot:
+        """Plots the objective or `metric`, with the `kind` and `params` of `winnow plot`, as in
+        plot("contour", "lr", "depth"). Without a home, the first plot is slower, and there is no
+        timeline."""
         return _analysis.plot(self, kind, params, metric)
 
     def _has_best(self) -> bool:
@@ -475,28 +507,30 @@ class Study:
         return {**row, "value": best["value"]}
 
     @property
-    def best_trial(self) -> Trial:
+    def best_trial(self) -> FinishedTrial:
         """The finished trial with the best value, among those that meet the constraints."""
-        return self._ended_trial(self._best_row())
+        return cast(FinishedTrial, self._ended_trial(self._best_row()))
 
     @property
-    def front(self) -> list[Trial]:
+    def front(self) -> list[FinishedTrial]:
         """The Pareto front of a study with several objectives."""
         numbers = self._best().get("front", [])
         known = {trial.number: trial for trial in self.trials}
-        return [known[number] for number in numbers if number in known]
+        return [cast(FinishedTrial, known[number]) for number in numbers if number in known]
 
     @property
-    def best_trials(self) -> list[Trial]:
+    def best_trials(self) -> list[FinishedTrial]:
         """The Pareto front, or the best trial if there is one objective."""
         return self.front if len(self._info["objectives"]) > 1 else [self.best_trial]
 
     @property
     def best_params(self) -> dict[str, Any]:
+        """The parameters of the best trial."""
         return self.best_trial.params
 
     @property
     def best_value(self) -> float:
+        """The value of the best trial."""
         return float(self._best()["value"])
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 import inspect
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, Union, cast
 
 from winnow._choices import Choices
 from winnow._program import WinnowError
@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 REPEAT_NUMBERS = 1 << 26
 REPEATED_TRIALS_MAX = 1 << 20
 COPY_FIRST = "copy it first, with copy.deepcopy() or sklearn.base.clone()"
+
+Choice = TypeVar("Choice")
 
 
 class TrialPruned(Exception):
@@ -51,7 +53,13 @@ def _caller_polls() -> bool:
 
 
 class Trial(Mapping[str, Any]):
-    """A trial, which maps parameter names to values: trial["lr"]. Inactive ones are absent."""
+    """A trial, which maps parameter names to values: trial["lr"]. Inactive ones are absent.
+
+    Attributes:
+        number, params, user_attrs, value: As in Optuna. `value` is that of the first objective.
+        state: Such as "running", "finished", "pruned" or "failed".
+        results: The results for all objectives and constraints, by name.
+    """
 
     _listed_by: Study | None = None
 
@@ -60,8 +68,8 @@ class Trial(Mapping[str, Any]):
                  results: Mapping[str, float] | None = None) -> None:
         self.number = number
         self.params = params
-        self.value = value  # of the first objective
-        self.results = dict(results or {})  # of all objectives and constraints, by name
+        self.value = value
+        self.results = dict(results or {})
         self.state = state
         self.user_attrs: dict[str, Any] = {}
         self._study = study
@@ -132,7 +140,7 @@ class Trial(Mapping[str, Any]):
         self._choices = {}
 
     def report(self, value: float, step: int) -> None:
-        """Reports an intermediate value of the objective.
+        """Reports an intermediate `value` of the objective at a `step`, such as an epoch.
 
         Under minimize, maximize or optimize, raises TrialPruned if the pruner stops the trial,
         unless the function uses should_prune(). With ask and tell, it never raises.
@@ -159,31 +167,36 @@ class Trial(Mapping[str, Any]):
         return self._stop
 
     def set_user_attr(self, key: str, value: Any) -> None:
-        """Attaches a value to the trial. It appears in `user_attrs`, and is stored as JSON."""
+        """Sets `key` to `value` in `user_attrs`. JSON of up to 8,000 characters is stored as the
+        tag `user_attrs.KEY`."""
         if not self._copy and self._study is None:
             raise WinnowError(f"trial {self.number} has ended")
         self.user_attrs[key] = value
 
     def suggest_float(self, name: str, low: float, high: float, *, step: float | None = None,
                       log: bool = False) -> float:
-        """Returns a float from low to high. If the study declares `name`, its range applies."""
+        """Returns a float from `low` to `high`, in steps of `step` or on a `log` scale. If the
+        study declares the parameter `name`, its range applies."""
         return float(self._suggest(name, lambda: float_range(name, low, high, step, log)))
 
     def suggest_int(self, name: str, low: int, high: int, step: int = 1, log: bool = False) -> int:
-        """Returns an integer from low to high, inclusive."""
+        """Like suggest_float(), for an integer. Both bounds are included."""
         return int(self._suggest(name, lambda: int_range(name, low, high, step, log)))
 
-    def suggest_categorical(self, name: str, choices: Iterable[Any]) -> Any:
-        """Returns one of the choices, which may be any objects."""
-        return self._suggest(name, lambda: Choices(name, choices))
+    def suggest_categorical(self, name: str, choices: Iterable[Choice]) -> Choice:
+        """Returns one of the `choices`, which may be any objects, for the parameter `name`."""
+        return cast(Choice, self._suggest(name, lambda: Choices(name, choices)))
 
     def suggest_uniform(self, name: str, low: float, high: float) -> float:
+        """Optuna's older name for suggest_float()."""
         return self.suggest_float(name, low, high)
 
     def suggest_loguniform(self, name: str, low: float, high: float) -> float:
+        """Optuna's older name for suggest_float() with `log=True`."""
         return self.suggest_float(name, low, high, log=True)
 
     def suggest_discrete_uniform(self, name: str, low: float, high: float, q: float) -> float:
+        """Optuna's older name for suggest_float() with the step `q`."""
         return self.suggest_float(name, low, high, step=q)
 
     def _suggest(self, name: str, request: Callable[[], Param | Choices]) -> Any:
@@ -246,5 +259,14 @@ class Trial(Mapping[str, Any]):
         return self.params[name]
 
 
+if TYPE_CHECKING:
+    class FinishedTrial(Trial):
+        """A trial that has a value."""
+
+        value: float
+else:  # A subclass would change pickles, and the fingerprints of functions that use a result.
+    FinishedTrial = Trial
+
 Objective = Callable[[Trial], Any]
 Catch = tuple[type[BaseException], ...]
+Exceptions = Union[type[BaseException], Iterable[type[BaseException]]]

@@ -9,6 +9,7 @@ import numbers
 import os
 import secrets
 import sys
+from collections.abc import Mapping
 from typing import Any
 
 from ray import cloudpickle
@@ -19,6 +20,7 @@ from ray.tune.search.variant_generator import assign_value, parse_spec_vars
 from ray.tune.utils import flatten_dict
 
 from winnow import Study, StudyEnded, StudyWaiting, Trial, WinnowError
+from winnow._definition import Items, Section, StrPath, accepts_any_section, given
 from winnow._program import ask
 from winnow._ranges import float_range, int_range
 from winnow._warn import warn
@@ -87,19 +89,36 @@ def _metrics(result: Result) -> dict[str, float]:
 
 
 class WinnowSearch(Searcher):
-    """Suggests Tune's trials. Further arguments are those of winnow.Study.
+    """Suggests Tune's trials. Other arguments are those of Study, and Tune calls the methods.
 
-    The study is saved after every change, and Tune only from time to time. After
-    Tuner.restore(), Tune therefore repeats the trials that only the study remembers.
+    Args:
+        metric, mode: The objective, and "min" or "max"; by default those of the TuneConfig.
+        home: By default $WINNOW_HOME or .winnow.
+        name: By default "tune-" and a random suffix. Only its latest study can be restored.
+        stop: By default {"pruner": "auto"}.
+        enqueue: Replaces Tune's `points_to_evaluate`. Nested names have dots: [{"net.layers": 2}].
     """
 
-    def __init__(self, metric: str | None = None, mode: str | None = None, **options: Any) -> None:
+    @accepts_any_section
+    def __init__(self, metric: str | None = None, mode: str | None = None, *,
+                 home: StrPath | None = None, name: str | None = None, new: bool = True,
+                 connect: str | None = None, key: StrPath | None = None, seed: int | None = None,
+                 search: Section | None = None, stop: Section | None = None,
+                 budget: Section | None = None, constraints: Items | None = None,
+                 enqueue: Items | None = None, repeats: int | Section | None = None,
+                 open: bool | None = None, forbid: Items | None = None, order: Items | None = None,
+                 sum: Items | None = None, run: Section | None = None,
+                 experiment: str | None = None, tags: Mapping[str, str] | None = None,
+                 sections: Section | None = None) -> None:
         super().__init__(metric=metric, mode=mode)
-        self._options: dict[str, Any] = {"name": f"tune-{secrets.token_hex(3)}", "new": True,
-                                         "stop": {"pruner": "auto"}, **options}
-        if "connect" not in options:
-            home = options.get("home") or os.environ.get("WINNOW_HOME") or ".winnow"
-            self._options["home"] = os.path.abspath(home)
+        if connect is None:
+            home = os.path.abspath(home or os.environ.get("WINNOW_HOME") or ".winnow")
+        defaults = {"name": f"tune-{secrets.token_hex(3)}", "stop": {"pruner": "auto"}}
+        self._options: dict[str, Any] = defaults | given(
+            sections, home=home, name=name, new=new, connect=connect, key=key, seed=seed,
+            search=search, stop=stop, budget=budget, constraints=constraints, enqueue=enqueue,
+            repeats=repeats, open=open, forbid=forbid, order=order, sum=sum, run=run,
+            experiment=experiment, tags=tags)
         self._config: dict[str, Any] = {}
         self._study: Study | None = None
         self._numbers: dict[str, int] = {}  # by Tune's id
@@ -127,6 +146,7 @@ class WinnowSearch(Searcher):
 
     @property
     def study(self) -> Study:
+        """The study that stores the experiment."""
         if self._study is None:
             if not self.metric or not self.mode:
                 raise ValueError("pass metric and mode to TuneConfig or WinnowSearch")
@@ -134,13 +154,13 @@ class WinnowSearch(Searcher):
                                 **self._options)
         return self._study
 
-    def suggest(self, trial_id: str) -> Any:
+    def suggest(self, trial_id: str) -> dict[str, Any] | str | None:
         try:
             trial = self._forgotten.pop(0) if self._forgotten else self.study.ask()
         except StudyWaiting:
             return None
         except StudyEnded:
-            return Searcher.FINISHED
+            return str(Searcher.FINISHED)
         self._numbers[trial_id] = trial.number
         if trial.state == "running":
             self._running[trial.number] = trial
@@ -263,6 +283,7 @@ class WinnowSearch(Searcher):
             raise WinnowError("it was removed, or a later study has its name")
 
     def _reclaim(self) -> None:
+        """The study is saved more often than Tune, which repeats the trials that it has lost."""
         last_known = max(self._numbers.values(), default=-1)
         for trial in self.study.trials:
             if trial.state in ("queued", "running"):
@@ -287,9 +308,9 @@ def _searcher_of(tune_controller: Any) -> WinnowSearch:
 class WinnowScheduler(FIFOScheduler):
     """Stops the trials that the pruner of the WinnowSearch rejects."""
 
-    def on_trial_result(self, tune_controller: Any, trial: Any, result: Result) -> Any:
+    def on_trial_result(self, tune_controller: Any, trial: Any, result: Result) -> str:
         stops = _searcher_of(tune_controller).should_stop(trial.trial_id, result)
-        return self.STOP if stops else self.CONTINUE
+        return str(self.STOP if stops else self.CONTINUE)
 
     def on_trial_complete(self, tune_controller: Any, trial: Any, result: Result) -> None:
         # Tune's concurrency limiter does not pass this on for a failed trial that ran again.
