@@ -4,9 +4,10 @@
 set(here "${CMAKE_CURRENT_SOURCE_DIR}")
 
 add_python_tests("${here}/python")
-set_property(TEST python_module python_results APPEND PROPERTY
+set_property(TEST python_api python_module python_results APPEND PROPERTY
   ENVIRONMENT_MODIFICATION "PYTHONPATH=path_list_prepend:${PROJECT_SOURCE_DIR}/python")
-set_property(TEST python_module APPEND PROPERTY ENVIRONMENT "WINNOW_PROGRAM=$<TARGET_FILE:winnow>")
+set_property(TEST python_api python_module APPEND PROPERTY
+  ENVIRONMENT "WINNOW_PROGRAM=$<TARGET_FILE:winnow>")
 foreach(kind pytorch keras r cpp xgboost)
   add_program_test(first_sweep_${kind} Python3::Interpreter "${here}/examples/first_sweep.py" ${kind})
 endforeach()
