@@ -315,14 +315,16 @@ static void bind_attempt(struct stmt *stmt,
     bind_resumed(stmt, attempt);
 }
 
-/* end_ms … names_refused. Nobody saw how the program of a lost attempt ended, nor
- * one that was preempted before it started or along with the process that watched it.
+/* end_ms … names_refused. Nobody saw how the program of a lost or withdrawn attempt
+ * ended, nor one that was preempted before it started or along with the process that
+ * watched it.
  */
 static void bind_usage(struct stmt *stmt, const struct record *record)
 {
     const struct rec_ended *ended = &record->as.ended;
-    bool unwatched =
-        ended->end == END_PREEMPTED && ended->exit_status < 0 && ended->signal == 0;
+    bool was_cut = ended->end == END_PREEMPTED
+                   || (ended->end == END_CANCELLED && ended->start_ms != 0);
+    bool unwatched = was_cut && ended->exit_status < 0 && ended->signal == 0;
     bool seen = ended->end != END_LOST && !unwatched;
     bind_i64(stmt, ended->end_ms != 0 ? ended->end_ms : record->time.ms);
     bind_i64_or_null(stmt, seen, ended->exit_status);

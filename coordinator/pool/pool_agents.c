@@ -10,10 +10,12 @@ static bool is_disconnected(const struct pool_job *job)
     return job->state == JOB_RUNS && job->spoke && !job->connected;
 }
 
-/* Elsewhere, an agent that is gone has left its results in a shared directory. */
+/* Elsewhere, an agent that is gone has left its results in a shared directory. A frozen
+ * pool brings none back. */
 static bool keeps_results(const struct pool *pool)
 {
-    return (pool->features & POOL_SHARES_FILES) == 0 && !pool->leaving;
+    return (pool->features & POOL_SHARES_FILES) == 0 && !pool->leaving
+           && !pool->is_frozen;
 }
 
 bool pool_awaits_agent(const struct pool *pool, struct mono now)

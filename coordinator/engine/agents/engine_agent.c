@@ -214,8 +214,12 @@ void engine_on_heartbeat(struct engine *engine,
 static void
 requeue_all(struct engine *engine, struct agent *agent, struct effects *effects)
 {
-    AUTO_FREE char *cause = mem_printf("agent '%s' silent for %lld s", agent->id,
-                                       (long long)(engine->lease_ms / MS_PER_S));
+    int64_t longest_ms = SUSPENDED_LEASES_MAX * engine->lease_ms;
+    bool has_waited =
+        agent->job != 0 && mono_diff_ms(engine->now, agent->seen) >= longest_ms;
+    AUTO_FREE char *cause = mem_printf(
+        "agent '%s' silent for %lld s", agent->id,
+        (long long)((has_waited ? longest_ms : engine->lease_ms) / MS_PER_S));
     LIST_FOREACH (node, &agent->attempts) {
         struct attempt *attempt = container_of(node, struct attempt, agent_node);
         if (attempt->suspect) {

@@ -223,6 +223,7 @@ static void withdraw(struct engine *engine,
                              .as.ended = { .end = END_CANCELLED,
                                            .state = TRIAL_QUEUED,
                                            .exit_status = -1,
+                                           .start_ms = copy->start_ms,
                                            .end_ms = engine->wall.ms } };
     const struct agent *agent = copy->agent;
     /* Its agent hands the slot of a superseded attempt to no prefetched one. */

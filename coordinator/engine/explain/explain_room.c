@@ -100,7 +100,7 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
             ask, EXPLAIN_JOBS,
             mem_printf("pool '%s' waits for hosts that are unreachable or drained: %s",
                        pool->spec->name, pool->limit),
-            NULL);
+            mem_strdup(pool->avoids_drained ? "winnow drain HOST --undo" : NULL));
     } else if (pool->limit != NULL) {
         because(ask, EXPLAIN_JOBS,
                 mem_printf("pool '%s' has reached a submit limit: %s", pool->spec->name,

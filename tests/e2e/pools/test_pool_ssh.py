@@ -308,6 +308,23 @@ def test_drained_host(lab):
             os.unlink(host.home + "/go")
 
 
+def test_place_of_an_unpolled_job(lab):
+    """The command of one sweep was killed with its job, and another sweep needs the host."""
+    with hosts(lab, "a") as site:
+        host, = site.hosts
+        project(lab, "echo began; until [ -e ~/go ]; do sleep 0.1; done; echo loss=1", more="")
+        command = start(lab, "a")
+        wait_for("the trial", lambda: logged(lab, "began"))
+        command.kill()
+        host.reboot()
+        go = lab.write(host.home + "/go", "")
+        lab.write("project/sweep.yaml", lab.read("project/sweep.yaml").replace("hosts", "other"))
+        equal(start(lab, "a").wait(), 0, "exit status")
+        equal(lab.state("other"), "finished")
+        lab.winnow("gc")
+        os.unlink(go)
+
+
 def test_address_with_user_and_port(lab):
     with hosts(lab, "a") as site:
         site.configure("User nobody\nPort 1\n")
