@@ -108,7 +108,7 @@ def module_at_first_sight(name: str) -> Any:
     return sys.modules.get(name)
 
 
-def environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[str]:
+def _environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[str]:
     for index, one in enumerate(code):
         if one.opcode not in dis.hasname or one.argval not in ("environ", "getenv"):
             continue
@@ -121,7 +121,7 @@ def environment_names(code: Instructions, scope: dict[str, Any]) -> Iterator[str
                 yield name
 
 
-def defaults_of(function: types.FunctionType) -> dict[str, Any]:
+def _defaults_of(function: types.FunctionType) -> dict[str, Any]:
     names = function.__code__.co_varnames[:function.__code__.co_argcount]
     return {**dict(zip(reversed(names), reversed(function.__defaults__ or ()))),
             **(function.__kwdefaults__ or {})}
@@ -136,7 +136,7 @@ def is_setting(name: str, member: Any) -> bool:
         callable(member) and not getattr(member, "__qualname__", "").endswith(f".{name}"))
 
 
-def field_defaults(kind: type) -> dict[str, Any]:
+def _field_defaults(kind: type) -> dict[str, Any]:
     """Those that dataclasses and pydantic do not leave among the attributes of the class."""
     members = vars(kind)
     return {name: (field.default, field.default_factory)
@@ -181,11 +181,10 @@ class Dependencies:
         self.datasets: list[tuple[str, Any]] = []  # native ones, with the names of their values
         self.imports: list[str] = []  # within functions
         self.words: set[str] = set()  # the global and attribute names in the code
-        self.looked_up: list[Location] = []  # variables that only a string may name
         self._ranges = ranges
         self._choices = list(choices)
         self._digester = Digester(is_user_file, read_data=False)
-        self.places: dict[Hashable, str] = {}  # names, by where the variable is stored
+        self._places: dict[Hashable, str] = {}  # names, by where the variable is stored
         self._visited: dict[int, Any] = {}
         self._modules: list[types.ModuleType] = []
 
@@ -213,7 +212,7 @@ class Dependencies:
     def _add_hidden_attributes(self, value: Any) -> None:
         """An objective's own attributes count even if it belongs to a library, as that of
         LightGBMTuner does, which keeps the best model there."""
-        name = self.places.get(id(value))
+        name = self._places.get(id(value))
         if name is not None and name not in self.owners and self._digester.is_opaque(value):
             self._add_attributes(name, value, attributes(value), 0)
 
@@ -236,9 +235,9 @@ class Dependencies:
 
     def _add(self, name: str, value: Any, place: Hashable, location: Location | None = None,
              depth: int = 0) -> None:
-        if place in self.places or len(self.places) >= VARIABLES_MAX:
+        if place in self._places or len(self._places) >= VARIABLES_MAX:
             return
-        name = self.places[place] = unique_name(name, self.values)
+        name = self._places[place] = unique_name(name, self.values)
         if location is not None:
             self.locations[name] = location
         kind = type(value)
@@ -287,7 +286,6 @@ class Dependencies:
             self._add_import(name)
         for scope in scopes:
             for name in spelled(scope, strings):
-                self.looked_up.append(Location(scope, name))
                 self._add_global(scope, name)
 
     def _add_import(self, name: str) -> None:
@@ -323,20 +321,20 @@ class Dependencies:
                 self._add(f"{kind.__name__}.{name}", member, (id(kind), name), Location(kind, name))
             elif callable(member) or hasattr(type(member), "__get__"):
                 self._digester.digest(member)
-        for name, default in field_defaults(kind).items():
+        for name, default in _field_defaults(kind).items():
             self._add(f"{kind.__name__}.{name}", default, (id(kind), name))
 
     def _visit_function(self, function: types.FunctionType) -> None:
         code, scope = function.__code__, function.__globals__
         every, outside = instructions(code)
         self.words.update(one.argval for one in every if one.opcode in dis.hasname)
-        for name, value in defaults_of(function).items():
+        for name, value in _defaults_of(function).items():
             self._add(name, value, (id(function), name))
         for name, value in attributes(function).items():
             self._add(f"{function.__name__}.{name}", value, (id(function), f".{name}"),
                       Location(function, name))
         self._add_variables(function, every, every if self._ranges else outside)
-        for name in environment_names(every if self._ranges else outside, scope):
+        for name in _environment_names(every if self._ranges else outside, scope):
             self._add(f"${name}", os.environ.get(name), f"${name}")
         for name in imported_names(every, scope.get("__package__")):
             self._add_import(name)
@@ -361,7 +359,7 @@ class Dependencies:
                 self.locations[f"{name} in {function.__name__}"] = location
             elif name in assigned:
                 self._add(name, value, (holder, name, ""), location)
-                self.assigned.add(self.places.get((holder, name, ""), name))
+                self.assigned.add(self._places.get((holder, name, ""), name))
             elif name in uses or self._ranges:
                 fields = guarded(self.fields_of, value, default={})
                 parts = _parts_used(value, fields, uses.get(name, []))

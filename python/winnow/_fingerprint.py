@@ -20,13 +20,13 @@ from collections.abc import Mapping, Set
 from typing import Any
 
 from winnow._caches import cached_data
-from winnow._dependencies import Dependencies, imported_names, instructions, is_setting
+from winnow._dependencies import (Dependencies, imported_names, instructions, is_setting,
+                                  module_at_first_sight)
 from winnow._digest import Digester, TimelessDigester, attributes, text_hash
 from winnow._inspection import guarded
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._native_datasets import dataset_digests
 from winnow._run_times import TIMES_MAX, NewTime
-from winnow._unused_members import UnusedMembers
 
 TAG_CHARS_MAX = 8000
 MODULES_MAX = 50
@@ -61,7 +61,7 @@ def _code_hash(code: types.CodeType, ranges: bool) -> str:
         for one in instructions(code)[0 if ranges else 1]]))[:HASH_CHARS]
 
 
-def code_hashes(used: Dependencies, ranges: bool) -> dict[str, str]:
+def _code_hashes(used: Dependencies, ranges: bool) -> dict[str, str]:
     return {name: _code_hash(one.__code__, ranges) for name, one in used.functions.items()}
 
 
@@ -91,7 +91,7 @@ def _module_code(name: str) -> tuple[types.CodeType, str | None] | None:
     return None
 
 
-def import_hashes(names: list[str], ranges: bool) -> dict[str, str]:
+def _import_hashes(names: list[str], ranges: bool) -> dict[str, str]:
     """Modules that functions import are hashed whole, since they may not be loaded yet."""
     pending = list(names)
     hashes: dict[str, str] = {}
@@ -102,6 +102,20 @@ def import_hashes(names: list[str], ranges: bool) -> dict[str, str]:
             imported = imported_names(instructions(module[0])[0], module[1])
             pending += [one for one in dict.fromkeys(imported) if one not in pending]
     return hashes
+
+
+def hashes_by_kind(used: Dependencies, digester: Digester) -> dict[str, dict[str, str]]:
+    """What identifies an objective besides its variables, as `winnow optuna` records it."""
+    unloaded = [name for name in used.imports if module_at_first_sight(name) is None]
+    return {"code": _code_hashes(used, ranges=True),
+            "imports": _import_hashes(unloaded, ranges=True),
+            "caches": {name: digester.digest(one) for name, one in cached_data(used).items()},
+            "datasets": dataset_digests(used)}
+
+
+def edited_names(earlier: Mapping[str, str], now: Mapping[str, str]) -> list[str]:
+    """Among the names that both have, since another release may find more dependencies."""
+    return [name for name, digest in now.items() if earlier.get(name, digest) != digest]
 
 
 def _holders(used: Dependencies) -> dict[str, tuple[Any, list[str]]]:
@@ -153,7 +167,6 @@ class Fingerprint:
     def __init__(self, function: Any, choices: Mapping[str, list[Any]], ranges: bool) -> None:
         used = self.used = Dependencies(is_users, ranges, choices.values())
         used.add_function(function)
-        self._function, self._choices = function, list(choices.values())
         for name, value in list(used.suggested.items()):
             if type(value) in (list, tuple, dict):
                 _add_choices(used, name, list(value)[:PARTS_MAX])
@@ -166,20 +179,17 @@ class Fingerprint:
         self.name, root = guarded(_unwrap, function, default=("function", None))
         is_function = type(root) is types.FunctionType  # noqa: E721
         self.root = _code_hash(root.__code__, ranges) if is_function else ""
-        self.code = {name: digest for name, digest in code_hashes(used, ranges).items()
+        self.code = {name: digest for name, digest in _code_hashes(used, ranges).items()
                      if used.functions[name] is not root}
         self.code.update((f"class {one.__name__}", guarded(_inheritance_hash, one, default=""))
                          for one in used.classes())
-        self._imports = import_hashes(used.imports, ranges)
-        self.code.update(self._imports)
+        self.code.update(_import_hashes(used.imports, ranges))
         self._digester = TimelessDigester(is_users)
         self.values: dict[str, str] = {}
         # For the values with the time of this run: a hash without it, and then the times.
         self._timeless: dict[str, list[str]] = {}
         self._parts: dict[str, list[str]] = {}
-        values = {**used.values, **cached_data(used)}
-        if used.datasets:
-            values.update(dataset_digests(used, self.unused.names))
+        values = {**used.values, **cached_data(used), **dataset_digests(used)}
         self._variables = [name for name in values if name not in used.assigned]
         self._empty = {name for name, one in used.values.items()
                        if type(one) in (list, dict, set) and not one}
@@ -187,10 +197,6 @@ class Fingerprint:
         for name in self._variables:
             if (name, id(values[name])) not in _filled:
                 self._add_value(name, values[name], 0)
-
-    @functools.cached_property
-    def unused(self) -> UnusedMembers:
-        return UnusedMembers(self._function, self.used, is_users, self._choices)
 
     def _add_value(self, name: str, value: Any, depth: int) -> None:
         """Also hashes the parts of containers and estimators, since trials often set some."""
@@ -250,10 +256,9 @@ class Fingerprint:
         members = self._members(state)
         while True:
             timeless = {name: one for name, one in self._timeless.items() if name in values}
-            read = {name: one for name, one in self.unused.digests.items() if name in values}
             text = json.dumps({"name": self.name[:100], "python": sys.implementation.cache_tag,
                                "root": self.root, "code": code, "values": values,
-                               "timeless": timeless, "read": read, "members": members})
+                               "timeless": timeless, "members": members})
             if len(text) <= TAG_CHARS_MAX:
                 return text
             (members or max(values, code, key=len)).popitem()
@@ -272,11 +277,6 @@ class Fingerprint:
                 for name, times in self._earlier_times(json.loads(tag)).items()
                 for old, new in zip(times, self._timeless[name][1:]) if old and old != new]
 
-    def _is_needed(self, code: str) -> bool:
-        if code in self._imports:
-            return code in import_hashes(self.unused.needed_imports, ranges=True)
-        return code not in self.unused.names
-
     def _changed_members(self, stored: dict[str, Any], is_reloaded: bool) -> list[str]:
         """Those that were added or removed. A dict is reloaded if the entries that trials change
         start with other values than before."""
@@ -286,7 +286,7 @@ class Fingerprint:
             if is_reloaded == any(self.values.get(one) != old for one, old in initial.items()):
                 names += [member for key in sorted({*keys} ^ {*earlier})
                           if (member := _member_name(name, holder, key)) in known
-                          and member not in added and self.unused.is_input(holder, key)]
+                          and member not in added]
         return names
 
     def ambiguous_entries(self, tag: str) -> list[str]:
@@ -294,8 +294,7 @@ class Fingerprint:
         return self._changed_members(json.loads(tag), is_reloaded=True)
 
     def _changed_values(self, stored: dict[str, Any]) -> list[str]:
-        names = [name for name, digest in self.values.items()
-                 if stored["values"].get(name, digest) != digest]
+        names = edited_names(stored["values"], self.values)
         if "members" not in stored:  # Its release stored collections that trials had filled.
             return [name for name in names if name not in self._empty]
         return names + self._changed_members(stored, is_reloaded=False)
@@ -304,15 +303,12 @@ class Fingerprint:
         """Returns the name of the stored function if it is another one, and what has changed."""
         stored = json.loads(tag)
         ignored = {*state, *self._earlier_times(stored)}
-        if values := [name for name in self._changed_values(stored) if name not in ignored]:
-            ignored |= self.unused.harmless(stored.get("read", {}))
         same_python = stored["python"] == sys.implementation.cache_tag
         same_code = same_python and stored["root"] == self.root
-        code = [name for name, digest in self.code.items()
-                if same_python and stored["code"].get(name, digest) != digest
-                and self._is_needed(name)]
+        code = edited_names(stored["code"], self.code) if same_python else []
         changes = ["its code"] if same_python and not same_code else []
         changes += [f"the code of '{name}'" for name in code]
-        changes += [f"the value of '{name}'" for name in values if name not in ignored]
+        changes += [f"the value of '{name}'" for name in self._changed_values(stored)
+                    if name not in ignored]
         other = stored["name"] != self.name[:100] and (bool(changes) or not same_python)
         return stored["name"] if other else None, changes

@@ -8,7 +8,7 @@ import os
 import sys
 import tempfile
 import weakref
-from collections.abc import Callable, Container
+from collections.abc import Callable
 from typing import Any
 
 from winnow._dependencies import Dependencies, unique_name
@@ -92,12 +92,12 @@ def _catboost_parts(pool: Any) -> Parts:
 _READERS = {"lightgbm": _lightgbm_parts, "xgboost": _xgboost_parts, "catboost": _catboost_parts}
 
 
-def dataset_digests(used: Dependencies, unused: Container[str]) -> dict[str, str]:
+def dataset_digests(used: Dependencies) -> dict[str, str]:
     """By names such as `train (labels)`. Another run may have other parts of the same data."""
     found: dict[str, str] = {}
     for name, dataset in used.datasets:
         read_parts = _READERS[dataset_library(dataset)]
-        parts: Parts = {} if name in unused else guarded(read_parts, dataset, default={})
+        parts: Parts = guarded(read_parts, dataset, default={})
         for part, read in parts.items():
             if digest := _digest(read):
                 found[unique_name(f"{name} ({part})", found)] = digest

@@ -4,7 +4,7 @@ import os
 import sys
 
 from lab import WINNOW, equal, repo
-from optuna_resuming import check_stop, tune, write
+from optuna_resuming import check_warning, tune, write
 
 sys.path.insert(0, repo("python"))
 os.environ.update(WINNOW_PROGRAM=WINNOW, OMP_NUM_THREADS="1")
@@ -80,9 +80,7 @@ def check_optuna(lab):
     numpy.savetxt(lab.path("data.csv"), table)
     tune(lab, status=130)
     numpy.savetxt(lab.path("data.csv"), numpy.c_[table[::-1, 0], table[:, 1]])
-    check_stop(lab, "'data (features)'", "'built (binned features)'")
-    numpy.savetxt(lab.path("data.csv"), table)
-    tune(lab)
+    check_warning(lab, "'data (features)'", "'built (binned features)'")
 
 
 def check(lab):

@@ -48,6 +48,14 @@ def check_exact(lab, script, interruptions):
     equal(files(lab.path("work")), files(lab.path("plain")))
 
 
+def check_warning(lab, *says, status=0):
+    """Resumes, and returns the script's output."""
+    _, output, errors = tune(lab, status=status)
+    warnings = [line for line in errors.splitlines() if "although" in line]
+    assert len(warnings) == 1 and all(text in warnings[0] for text in says), errors
+    return output
+
+
 def check_stop(lab, *says):
     before = files(lab.path("work"))
     errors = tune(lab, status=2)[2]

@@ -464,9 +464,8 @@ def resume_with_other_settings(lab):
     lab.env.update(FOLD="2", GOAL="maximize")
     assert "direction differs" in lab.winnow(*command(), status=2).err
     lab.env.update(GOAL="minimize")
-    assert "the setting 'n_trials' changed" in lab.winnow(*command(), status=2).err
-    errors = lab.winnow(*command("--study-only")).err
-    for text in "variable FOLD has changed", "avoid duplicates":
+    errors = lab.winnow(*command()).err
+    for text in "the setting 'n_trials' changed", "variable 'FOLD' changed", "avoid duplicates":
         assert text in errors and "GOAL" not in errors, (text, errors)
 
 

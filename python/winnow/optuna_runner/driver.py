@@ -20,7 +20,7 @@ from typing import Any, NoReturn
 from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
-from winnow.optuna_runner import agent, seeds
+from winnow.optuna_runner import agent, differences, seeds
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
@@ -32,9 +32,7 @@ from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refuse
                                          find_module, notify, optimize_arguments, quoted,
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import OpenFiles
-from winnow.optuna_runner.snapshot import OBSTACLES
-from winnow.optuna_runner.state import (ADDED, EXIT_FILE, ORIGIN, Run, SweepDirectory, all_trials,
-                                        changed_files)
+from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
 from winnow.optuna_runner.study_attributes import StudyAttributes
 from winnow.optuna_runner.study_names import StudyNames
 from winnow.optuna_runner.supervisor import Supervisor
@@ -80,6 +78,7 @@ class Driver:
         self.distributions: dict[str, Any] = {}  # For the codecs, by the study's name.
         self.open_files = OpenFiles()
         self.resumed_files = ResumedFiles(self.run, self.open_files)
+        self.differences = differences.Differences()
         self.loaded = LoadedFiles(options.directory, argv[0], source)
         self.inputs: dict[str, SweepInputs] = {}  # By the sweep's name.
         self.on_abandon: Callable[[], None] = lambda: None  # Of the last interrupted call.
@@ -140,18 +139,6 @@ class Driver:
         except (SyntaxError, ValueError) as error:
             raise Refused(f"cannot run '{self.argv[0]}': {error}") from None
 
-    def _known_obstacle(self) -> CannotResume | None:
-        """Then the script need not start, and so cannot change a file."""
-        for key, reason in OBSTACLES.items():
-            names = [name for call in self.run.record["calls"] if not call["done"]
-                     for name in call.get(key, [])]
-            if names and self.is_exact:
-                return CannotResume(f"the trials changed {quoted(names)}, which {reason}")
-        for name in self.run.unfinished_sweeps if self.is_exact else ():
-            if indexes := SweepDirectory(os.path.join(self.run.directory, name)).called_back():
-                return CannotResume(f"trial {name}/{indexes[0]} was cut short in its callbacks")
-        return None
-
     def open_run(self) -> None:
         changed = changed_files(self.run.record.get("files", {}))
         if changed and self.run.unfinished_sweeps and not self.options.new:
@@ -168,14 +155,11 @@ class Driver:
         if self.run.record["calls"] and self.options.study_only:
             self.run.record["study_only"] = True  # For a detached script, which has other options.
             self.run.save()
-        if obstacle := self._known_obstacle():
-            raise obstacle
         self.is_resumed = bool(self.run.record["calls"])
         if self.is_resumed and not self.options.quiet:
             notify(f"resuming the unfinished run of '{self.argv[0]}'; --new starts again")
-        for name in self.run.changed_environment() if self.is_resumed else ():
-            notify(f"the environment variable {name} has changed since the interrupted run, whose "
-                   "trials are kept; if that affects their results, use --new")
+        if self.is_resumed:
+            self.differences.add(differences.ENVIRONMENT, self.run.changed_environment())
         self.studies = ResumedStudies(self.run, self.is_catching_up)
         self.study_attributes = StudyAttributes(self)
         self.study_names = StudyNames(self.run, self._position, self.is_exact)
@@ -224,6 +208,7 @@ class Driver:
         """Once the last of them has its results back, the script continues for real."""
         if self.next_call == len(self.run.record["calls"]):
             self.resumed_files.release()
+            self.differences.report()
             self.study_attributes.release()
             self.run.record.pop("study_only", None)
             self.run.record.pop("failed", None)
@@ -240,7 +225,7 @@ class Driver:
         self.after_interrupt.close()
         self.open_files.flush()
         self.random_names.files.put_back()
-        self.resumed_files.check_reads()
+        self.differences.add(differences.READ_TOO_LATE, self.resumed_files.outdated_reads())
         self.resumed_files.generated.end_setup()
         call = self.active = OptimizeCall(self, study, arguments)
         self.loaded.is_in_call = True
@@ -375,13 +360,12 @@ class Driver:
             with self.after_interrupt:
                 status = self._run_script()
         except KeyboardInterrupt:
-            if obstacle := self._known_obstacle():
-                notify(f"interrupted; the same command {obstacle.message}")
-            elif self.run.record["calls"]:
+            if self.run.record["calls"]:
                 notify("interrupted; run the same command again to resume")
             return 130
         finally:
             if os.getpid() == self._pid:
+                self.differences.report()  # If the script has ended before it caught up.
                 self.random_names.files.put_back()
                 self.resumed_files.check_backups()
                 self.resumed_files.note_writes()

@@ -30,12 +30,13 @@ from winnow.optuna_runner import (codec, objective, seeds, server, sweep_file, s
                                   termination, variables)
 from winnow.optuna_runner.attempts import Appends
 from winnow.optuna_runner.conflicts import ALTERNATIVES, Conflicts, readable
+from winnow.optuna_runner.differences import UNPICKLED
 from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
 from winnow.optuna_runner.pruning import EQUIVALENT_PRUNERS
 from winnow.optuna_runner.resume import CallRecord
-from winnow.optuna_runner.script import PACKAGE_DIR, CannotResume, Refused, notify, quoted
+from winnow.optuna_runner.script import PACKAGE_DIR, Refused, notify, quoted
 from winnow.optuna_runner.setup_attributes import reachable_keys, recorded_attributes
 from winnow.optuna_runner.state import (CALLED_BACK, EXIT_FILE, SweepDirectory, all_trials,
                                         read_pickle, user_modules, write_file)
@@ -294,6 +295,7 @@ class OptimizeCall:
                 self._save(is_last=True)
             raise
         self._share_attrs(sweep.files)
+        self._call.snapshot.has_finished = not self._is_interrupted()
         self._save(is_last=True)
 
     # ---- resuming ----
@@ -345,8 +347,8 @@ class OptimizeCall:
         if progress.get("generators"):
             seeds.set_state(progress["generators"])
             self._keeps_generators = True
-        if self._codec.lost and self._driver.is_exact:
-            raise CannotResume(f"the study has {self._codec.lost[0][:80]}, which cannot be pickled")
+        self._driver.differences.add(UNPICKLED, [text[:80] for text in self._codec.lost])
+        self._codec.lost.clear()
         return sweep
 
     # ---- creating a sweep ----

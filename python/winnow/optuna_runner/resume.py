@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import contextlib
 import io
+import math
 import os
 from pathlib import PurePath
 from typing import TYPE_CHECKING, Any
@@ -12,21 +13,19 @@ from typing import TYPE_CHECKING, Any
 from optuna.storages import InMemoryStorage
 from optuna.trial import TrialState
 
-from winnow._caches import cached_data
 from winnow._data_files import (DataFiles, changed_data, earlier_contents, file_time, modified_time,
                                 timestamped)
-from winnow._dependencies import module_at_first_sight
+from winnow._dependencies import knows_bytecode
 from winnow._digest import Digester, TimelessDigester
-from winnow._fingerprint import code_hashes, import_hashes
-from winnow._native_datasets import dataset_digests
+from winnow._fingerprint import edited_names, hashes_by_kind
+from winnow._inspection import guarded
 from winnow._reads import named_files
 from winnow._run_times import NewTime, is_clock_reading
-from winnow._unused_members import UnusedMembers
-from winnow.optuna_runner import links, sweep_file, timestamps, variables
+from winnow.optuna_runner import differences, links, sweep_file, timestamps, variables
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.ended_trials import EndedTrials
 from winnow.optuna_runner.inputs import read_text
-from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify, quoted
+from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify
 from winnow.optuna_runner.setup_attributes import named_keys, reachable_keys, recorded_attributes
 from winnow.optuna_runner.snapshot import InUse, Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, all_trials
@@ -51,9 +50,20 @@ def _input_texts(call: dict[str, Any]) -> list[str]:
 
 
 def _edited(earlier: dict[str, Any], now: dict[str, Any], part: str) -> list[str]:
-    """Among the names that both identities have."""
-    return [name for name, digest in now[part].items()
-            if earlier.get(part, {}).get(name, digest) != digest]
+    return edited_names(earlier.get(part, {}), now[part])
+
+
+def _differing(earlier: dict[str, Any], now: dict[str, Any], part: str) -> list[str]:
+    """Also the added and removed names, unless the record's release found fewer dependencies."""
+    if "datasets" not in earlier:
+        return _edited(earlier, now, part)
+    return variables.differences(earlier[part], now[part])
+
+
+def _edited_code(earlier: dict[str, Any], now: dict[str, Any]) -> list[str]:
+    """A function that only one of them reaches may just be the value of a variable."""
+    other = ["objective"] if "objective" in _edited(earlier, now, "inputs") else []
+    return _edited(earlier, now, "code") + _edited(earlier, now, "imports") or other
 
 
 def _attribute_name(key: str) -> str:
@@ -85,7 +95,6 @@ class CallRecord:
         self.signature = variables.call_signature(self._study, function)
         # With the snapshot's names, which restoring it may change.
         self.objective_uses = variables.dependencies(function)
-        self._unused = UnusedMembers(function, self.objective_uses, is_user_file)
         self._stamps = timestamps.find(self._driver.started, {**variables.callers_locations(),
                                                               **self._used.locations})
         self.snapshot = Snapshot(self._used, self._study)
@@ -110,13 +119,8 @@ class CallRecord:
         study, options = self._study, self._driver.options
         search = sweep_file.search_section(study, options)[0]
         used = variables.dependencies(self._arguments["func"])
-        digest, attributes = TimelessDigester(is_user_file).digest, self._attributes()
-        return {**self.signature, "code": code_hashes(used, ranges=True),
-                "imports": import_hashes([name for name in self._unused.needed_imports
-                                          if module_at_first_sight(name) is None], ranges=True),
-                "unused": sorted(self._unused.names), "read": self._unused.digests,
-                "caches": {name: digest(one) for name, one in cached_data(used).items()},
-                "datasets": dataset_digests(used, self._unused.names),
+        attributes = self._attributes()
+        return {**self.signature, **hashes_by_kind(used, TimelessDigester(is_user_file)),
                 "attributes": {
                     key: _CLOCK_READING if is_clock_reading(self._driver.started, attributes[key])
                     else Digester(is_user_file).digest(attributes[key])
@@ -231,56 +235,78 @@ class CallRecord:
         return any(trial.system_attrs.get(ORIGIN, "").partition("/")[0] in call["sweeps"]
                    for trial in all_trials(self._study)[call["trials_before"]:])
 
-    def _changes(self, earlier: dict[str, Any], state: dict[str, Any]) -> list[str]:
+    def _changed_values(self, earlier: dict[str, Any], now: dict[str, Any],
+                        state: dict[str, Any]) -> list[str]:
         """The snapshot checks the variables in `state`."""
-        now = self._identity()
-        inputs = [name for name in variables.differences(earlier["inputs"], now["inputs"])
-                  if not is_clock_reading(self._driver.started, self._used.values.get(name))
-                  and (earlier["done"] or name not in state)]
-        inputs += _edited(earlier, now, "datasets")
-        attributes = self._changed_attributes(earlier, now)
-        inputs += map(_attribute_name, sorted(named_keys(self.objective_uses, attributes)))
-        cached = _edited(earlier, now, "caches")
-        if cached and self._run.unfinished_sweeps:  # Trials may not use the part that differs.
-            self._driver.warn_once("caches", f"the cached value of {quoted(cached)} has changed "
-                                   "since the interrupted run, whose trials are kept; if that "
-                                   "affects their results, use --new")
-        else:
-            inputs += cached
-        code = variables.differences(earlier.get("code", now["code"]), now["code"])
-        code += _edited(earlier, now, "imports")
-        removed = set(earlier.get("unused", ())).difference(now["code"], now["inputs"])
-        unused = self._unused.harmless(earlier.get("read", {})) | removed
-        if "unused" not in earlier:  # Its release found fewer dependencies.
-            unused |= {*now["inputs"], *now["code"]}.difference(earlier["inputs"],
-                                                                earlier.get("code", ()))
-        found = {"the code of": [name for name in code if name not in unused],
-                 "the value of": [name for name in inputs if name not in unused],
-                 "the file": changed_data(earlier.get("data", {}), self._new_names),
-                 "the content of the deleted": earlier.get("lost", []),
-                 "the setting": self._changed_settings(earlier, now["settings"])}
-        unnamed = sorted(map(_attribute_name, reachable_keys(self.objective_uses, attributes)))
-        if unnamed and not any(found.values()):
-            self._driver.warn_once("attributes", f"{quoted(unnamed)} has changed since the earlier "
-                                   "run, whose trials are kept; if the objective reads that, use "
-                                   "--new")
-        return [f"{kind} {quoted(names)}" for kind, names in found.items() if names]
+        names = _differing(earlier, now, "inputs") if guarded(knows_bytecode, default=False) else []
+        names = [name for name in names
+                 if not is_clock_reading(self._driver.started, self._used.values.get(name))
+                 and (earlier["done"] or name not in state)]
+        return names + _edited(earlier, now, "datasets") + _edited(earlier, now, "caches")
 
-    def _restore(self, earlier: dict[str, Any], path: str, progress: dict[str, Any]) -> None:
-        ended = EndedTrials(self._run, earlier, self._study)
-        if any(files.has("variables") or files.has("callbacks") for files in ended.sweeps):
-            raise CannotResume("an earlier release of winnow saved the script's variables")
-        if (self._callbacks or progress["variables"]) and (unsaved := ended.unsaved(progress)):
-            raise CannotResume(f"the script was killed at the end of trial {unsaved[0]}, or in its "
-                               "callbacks")
+    def _changes(self, earlier: dict[str, Any], now: dict[str, Any],
+                 state: dict[str, Any]) -> differences.Found:
+        keys = named_keys(self.objective_uses, self._changed_attributes(earlier, now))
+        return {
+            differences.CODE: _differing(earlier, now, "code") + _edited(earlier, now, "imports"),
+            differences.VALUE: [*self._changed_values(earlier, now, state),
+                                *map(_attribute_name, sorted(keys))],
+            differences.FILE: changed_data(earlier.get("data", {}), self._new_names),
+            differences.DELETED: earlier.get("lost", []),
+            differences.SETTING: self._changed_settings(earlier, now["settings"])}
+
+    def _is_new_search(self, earlier: dict[str, Any], now: dict[str, Any]) -> bool:
+        """For a call that has changed. In another round of a loop, the script has skipped the work
+        that it had saved."""
+        return not self._run.unfinished_sweeps and bool(
+            self._run.record.get("failed") or _edited_code(earlier, now)
+            or _edited(earlier, now, "context"))
+
+    def _compare(self, earlier: dict[str, Any], state: dict[str, Any]) -> None:
+        """Starts the call again, stops, or leaves the changes to the warning."""
+        driver, now = self._driver, self._identity()
+        found = self._changes(earlier, now, state)
+        if (changes := differences.describe(found)) and self._is_new_search(earlier, now):
+            kept = "; the storage keeps its earlier trials" * self._has_trials_of(earlier)
+            notify(f"{changes} since the earlier run, so optimize starts again{kept}")
+            driver.start_over()
+        if driver.is_exact and (code := _edited_code(earlier, now)):
+            raise CannotResume(differences.describe({differences.CODE: code}))
+        # Those that the objective does not name are no reason to start again.
+        keys = reachable_keys(self.objective_uses, self._changed_attributes(earlier, now))
+        found[differences.VALUE] += map(_attribute_name, sorted(keys))
+        for clause, names in found.items():
+            driver.differences.add(clause, names)
+        driver.resumed_files.changed_inputs.update(found[differences.FILE])
+
+    def _check_files(self, earlier: dict[str, Any], path: str) -> None:
+        """Stops if the remaining trials would destroy the files of another run."""
+        files = self._driver.resumed_files
+        files.check_generated(earlier.get("data", {}))
+        named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0),
+                                   self._driver.options.home)
+        links.check_moved({**named, **earlier.get("links", {})}, modified_time(path) or 0,
+                          files.started, [*self._used.strings(), *_input_texts(earlier)])
+
+    def _restore(self, earlier: dict[str, Any], path: str) -> None:
+        ended, progress = EndedTrials(self._run, earlier, self._study), self.progress
+        add = self._driver.differences.add
         if not earlier["done"]:
-            self._driver.resumed_files.check_generated(earlier.get("data", {}))
-            named = links.with_outputs(earlier.get("named_links", {}), earlier.get("start", 0),
-                                       self._driver.options.home)
-            links.check_moved({**named, **earlier.get("links", {})}, modified_time(path) or 0,
-                              self._driver.resumed_files.started,
-                              [*self._used.strings(), *_input_texts(earlier)])
-        self.snapshot.restore(path, progress["variables"])
+            self._check_files(earlier, path)
+        add(differences.UNRESTORED, self.snapshot.restore(path, progress["variables"]))
+        add(differences.OLD_FORMAT, [files.name for files in ended.sweeps
+                                     if files.has("variables") or files.has("callbacks")])
+        if (self._callbacks or progress["variables"]) and (unsaved := ended.unsaved(progress)):
+            add(differences.CUT_SHORT, unsaved)
+            if self._callbacks:  # They would find the variables of an earlier trial.
+                progress["count"] = math.inf
+        self._keep_earlier_contents(earlier)
+        links.restore(earlier.get("links", {}))
+
+    def _keep_only_trials(self, earlier: dict[str, Any]) -> None:
+        self._driver.differences.add(differences.UNRESTORED, self.progress["variables"])
+        earlier.update(self._identity(), data={}, filled=[], lost=[])
+        self.progress = {**read_snapshot(""), "deferred": self.progress.get("deferred", [])}
 
     def _is_another_stage(self, earlier: dict[str, Any]) -> bool:
         """After an error, another objective makes the call start again anyway. A script that has
@@ -318,36 +344,20 @@ class CallRecord:
         if not earlier["done"]:
             EndedTrials(self._run, earlier, self._study).settle_snapshot(path + _PREPARED, path)
         path += _ABORTED if earlier["done"] and earlier.get("aborted") else ""
-        progress = read_snapshot(path)
-        changes = " and ".join(self._changes(earlier, progress["variables"]))
-        # In another round of a loop, the script has skipped the work that it had saved.
-        is_expected = self._run.record.get("failed") or any(
-            earlier["context"].get(name, now) != now
-            for name, now in self.signature["context"].items())
-        if changes and is_expected and not self._run.unfinished_sweeps:
-            kept = "; the storage keeps its earlier trials" * self._has_trials_of(earlier)
-            notify(f"{changes} changed since the earlier run, so optimize starts again{kept}")
-            driver.start_over()
+        self.progress = read_snapshot(path)
+        self._compare(earlier, self.progress["variables"])
         if notice:
             driver.warn_once("stamps", notice)
-        if driver.is_exact and changes:
-            raise CannotResume(f"{changes} changed since the interrupted run")
         if driver.is_exact:
-            self._restore(earlier, path, progress)
-            self._keep_earlier_contents(earlier)
-            links.restore(earlier.get("links", {}))
+            self._restore(earlier, path)
         else:
-            if names := quoted(list(progress["variables"])):
-                driver.warn_once(f"reset {names}", "with --study-only, the earlier trials' changes "
-                                 f"to {names} are not restored")
-            earlier.update(self._identity(), data={}, filled=[], lost=[])
-            progress = {**read_snapshot(""), "deferred": progress.get("deferred", [])}
+            self._keep_only_trials(earlier)
         trials = len(all_trials(self._study))
         if trials > earlier["trials_before"] and not self._has_trials_of(earlier):
             notify(f"the study has {trials} trials before optimize, but had "
                    f"{earlier['trials_before']} in the interrupted run, whose trials are now "
                    "added too; if the script restores them itself, use --new to avoid duplicates")
-        self.progress, driver.next_call = progress, index + 1
+        driver.next_call = index + 1
         return earlier
 
     # ---- while it runs ----
@@ -384,10 +394,7 @@ class CallRecord:
             self.snapshot.move(path + _PREPARED, path, progress)
         if is_last or not self._is_prepared:
             self._write(path, progress, is_last, in_use)
-        self._is_prepared, lost = False, self.snapshot.obstacles()
-        if any(names != self.stored.get(key, []) for key, names in lost.items()):
-            self.stored.update(lost)
-            self._run.save()
+        self._is_prepared, self.stored["in_use"] = False, self.snapshot.names_in_use()
 
     def note_interrupt(self, progress: dict[str, Any], in_use: InUse) -> None:
         self.stored["interrupted"] = True

@@ -36,6 +36,7 @@ class ResumedFiles:
         self._backups: Backups | None = None
         self.started = file_time()
         self.generated = GeneratedFiles(run, script)
+        self.changed_inputs: set[str] = set()  # Data files that differ from the recorded ones.
         self.is_active = False
 
     @property
@@ -107,16 +108,15 @@ class ResumedFiles:
             files.links = self._later_calls[0].get("links", {}) if self._later_calls else {}
             self._opened = self._watching.enter_context(ReadObserver().opened_files())
 
-    def check_reads(self) -> None:
-        """Since that call, it must not have seen what later trials wrote."""
+    def outdated_reads(self) -> list[str]:
+        """The files that it has read since that call, but that later trials have written."""
         self._watching.close()
-        for path in self._opened if self.is_active else ():
-            modified = modified_time(path) or 0
-            if os.path.realpath(path) not in {*installed_files().copies, *self._journals} and any(
-                    call.get("start", math.inf) <= modified < call.get("end", math.inf)
-                    for call in self._later_calls):
-                raise CannotResume(f"the script reads '{path}' after a finished optimize, but "
-                                   "later trials have changed that file")
+        if not self.is_active:
+            return []
+        own = {*installed_files().copies, *self._journals}
+        return [path for path in self._opened if os.path.realpath(path) not in own and any(
+            call.get("start", math.inf) <= (modified_time(path) or 0) < call.get("end", math.inf)
+            for call in self._later_calls)]
 
     def check_generated(self, digests: dict[str, str]) -> None:
         """The script sees its own copies of these data files, but trials get the real ones."""
@@ -143,8 +143,8 @@ class ResumedFiles:
         """These can differ only in their time, which the rest of the run must share."""
         call = self._run.record["calls"][-1]
         configs = call.get("configs", {})
-        return set(map(os.path.realpath,
-                       [*call.get("data", {}), *(configs.keys() - changed_data(configs))]))
+        data = call.get("data", {}).keys() - self.changed_inputs
+        return set(map(os.path.realpath, [*data, *(configs.keys() - changed_data(configs))]))
 
     def release(self) -> None:
         if not self.is_active:

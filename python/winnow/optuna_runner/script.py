@@ -30,9 +30,8 @@ class Refused(SystemExit):
 
 class CannotResume(Refused):
     def __init__(self, reason: str) -> None:
-        super().__init__(f"cannot resume exactly: {reason}. Pass --new to start over, or "
-                         "--study-only to keep just the study's trials, as Optuna with a storage "
-                         "would")
+        super().__init__(f"cannot resume: {reason}. Pass --new to start over, or --study-only to "
+                         "keep just the study's trials, as Optuna with a storage would")
 
 
 class TrialTraceback(Exception):

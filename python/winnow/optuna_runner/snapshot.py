@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Saves what the objective and the callbacks change in the driver's memory, so that a resumed
-script gets all of it back, and no callback is called twice.
+script gets it back, and no callback is called twice.
 
 The variables that they can reach are compared with their values at the start of optimize. The file
 has a pickle of each changed one, then a pickled index, and finally the offset of that. The
-pickles share their memo, so that an object in two variables stays one object. A later index
-replaces an earlier one.
+pickles share their memo, so that an object in two variables stays one object, until one has an
+offset in the index. A later index replaces an earlier one.
 """
 from __future__ import annotations
 
@@ -23,21 +23,20 @@ from typing import Any, BinaryIO
 from winnow._dependencies import MISSING, Dependencies, Location
 from winnow._digest import Digester, attributes
 from winnow._inspection import guarded
-from winnow.optuna_runner.script import CannotResume, is_user_file
+from winnow.optuna_runner.script import is_user_file
 
 # The share of the time that one variable may take, unless it takes less than these seconds.
 TIME_SHARE_MAX = 0.02
 CHECK_S_MAX = 0.0002
-SAVE_S_MAX = 0.05
-# One of up to this size may take longer.
-MODEL_BYTES_MAX = 64 << 20
-MODEL_SAVE_S_MAX = 0.5
+SAVE_S_MAX = 0.5
+# A larger one is saved only at Ctrl-C, or if writing it at that speed stays within its share.
+VARIABLE_BYTES_MAX = 64 << 20
+WRITTEN_BYTES_PER_S = 200e6
 OUTLINE_ITEMS_MAX = 200
 OFFSET_BYTES = 8
-UNPICKLABLE = "cannot be pickled"
-IN_USE = "threads were still using when they were cut short"
-# Why a variable cannot be saved, by the key under which a call's record lists such variables.
-OBSTACLES = {"unpicklable": UNPICKLABLE, "in_use": IN_USE}
+# In the index, a string stands for a changed variable that the file lacks.
+UNSAVED = "unsaved"
+IN_USE = "in use"
 
 # Returns the variables that trials without a result may have changed.
 InUse = Callable[[], set[str]]
@@ -88,7 +87,7 @@ class _Variable:
         self.has_changed = False
         self._outline = outline(None)
         self.cost_s = self.visited_at = 0.0
-        self.size = 0
+        self.size = 0  # Of its pickle, as far as that was made.
 
     def digest_of(self, value: Any) -> str:
         is_owner = self._is_owner and issubclass(type(value), type(self.initial))
@@ -98,8 +97,7 @@ class _Variable:
         return self.initial if self._location is None else self._location.get()
 
     def is_due(self) -> bool:
-        save_s_max = MODEL_SAVE_S_MAX if self.size <= MODEL_BYTES_MAX else SAVE_S_MAX
-        if self.cost_s <= max(save_s_max if self.has_changed else CHECK_S_MAX,
+        if self.cost_s <= max(SAVE_S_MAX if self.has_changed else CHECK_S_MAX,
                               TIME_SHARE_MAX * (time.monotonic() - self.visited_at)):
             return True
         return not self.has_changed and outline(self.get()) != self._outline
@@ -126,16 +124,55 @@ class _Variable:
         return True
 
 
-class _Pickler(pickle.Pickler):
-    """Saves the objects whose ids are in `names` by name, except that of `own_id`."""
+class _LimitedFile:
+    """Holds a pickle back until it is complete, so that none of a too large one is written.
+    Pickle passes arrays without copying them."""
 
-    def __init__(self, file: BinaryIO, names: dict[int, str]) -> None:
-        super().__init__(file, protocol=5)  # Earlier ones copy arrays.
+    def __init__(self, file: BinaryIO, size_max: float) -> None:
+        self._file = file
+        self._size_max = size_max
+        self._chunks: list[Any] = []
+        self.size = 0
+
+    def write(self, chunk: Any) -> None:
+        self.size += memoryview(chunk).nbytes
+        if self.size > self._size_max:
+            raise OverflowError
+        self._chunks.append(chunk)
+        if self._size_max == math.inf:
+            self.flush()
+
+    def flush(self) -> None:
+        for chunk in self._chunks:
+            self._file.write(pickle.PickleBuffer(chunk).raw())  # Also in Fortran's order.
+        self._chunks.clear()
+
+
+class _Pickler(pickle.Pickler):
+    """Saves the objects whose ids are in `names` by name, except the variable's own."""
+
+    def __init__(self, file: BinaryIO, names: dict[int, str], size_max: float) -> None:
+        self._file = _LimitedFile(file, size_max)
+        super().__init__(self._file, protocol=5)  # Earlier ones copy arrays.
         self._names = names
-        self.own_id: int | None = None
+        self._own_id: int | None = None
+        self._offset = [file.tell()]
 
     def persistent_id(self, one: Any) -> str | None:
-        return None if id(one) == self.own_id else self._names.get(id(one))
+        return None if id(one) == self._own_id else self._names.get(id(one))
+
+    def write_variable(self, variable: _Variable) -> tuple[Any, ...]:
+        """Returns its entry in the index."""
+        value = variable.get()
+        is_in_place = value is variable.initial
+        self._own_id, self._file.size = id(value) if is_in_place else None, 0
+        try:
+            self.dump(value)
+        finally:
+            variable.size = self._file.size
+        self._file.flush()
+        offset, self._offset = self._offset, []
+        return variable.digest, is_in_place, *offset
 
 
 class _Unpickler(pickle.Unpickler):
@@ -157,9 +194,14 @@ class Snapshot:
         # The resumed script makes these again, so they are saved by name.
         self._shared = {name: one.initial for name, one in self._variables.items()
                         if not issubclass(type(one.initial), CONSTANTS[:6])}
+        self._shared.update({f"{name}.default_factory": one.default_factory  # often a lambda
+                             for name, one in self._shared.items()
+                             if type(one) is collections.defaultdict and one.default_factory})
         self._shared.update({" study": study, " storage": study._storage, " missing": MISSING})
         self._names = {id(value): name for name, value in self._shared.items()}
         self._saved: dict[str, Any] = {}  # The last file's index of variables.
+        self._created_at = self._saved_at = time.monotonic()
+        self.has_finished = False  # Whether the last file follows the last trial, and not Ctrl-C.
 
     def check(self) -> None:
         for variable in self._variables.values():
@@ -168,31 +210,38 @@ class Snapshot:
     def changed_names(self) -> set[str]:
         return {name for name, one in self._variables.items() if one.has_changed}
 
-    def _write(self, variable: _Variable, pickler: _Pickler) -> tuple[str, bool]:
-        value = variable.get()
-        is_in_place = value is variable.initial
-        pickler.own_id = id(value) if is_in_place else None
-        pickler.dump(value)
-        return variable.digest, is_in_place
+    def _size_max(self, is_last: bool) -> float:
+        """A variable that is too large for each trial's snapshot would mostly be out of date."""
+        if is_last and not self.has_finished:
+            return math.inf
+        seconds = time.monotonic() - (self._created_at if is_last else self._saved_at)
+        return max(VARIABLE_BYTES_MAX, TIME_SHARE_MAX * seconds * WRITTEN_BYTES_PER_S)
 
-    def _write_changed(self, file: BinaryIO, is_last: bool, in_use: InUse) -> dict[str, Any]:
+    def _check_due(self, is_last: bool, size_max: float) -> dict[str, _Variable]:
         """A variable that takes long is visited only now and then, and in the last snapshot."""
-        due = {name: one for name, one in self._variables.items() if is_last or one.is_due()}
+        due = {name: one for name, one in self._variables.items()
+               if one.size <= size_max and (is_last or one.is_due())}
         for variable in due.values():
             variable.cost_s = 0.0
             with variable.timed():
                 variable.check()
-        saved: dict[str, Any] = {name: "is too large to be saved after every trial"
-                                 for name, one in self._variables.items() if one.has_changed}
-        pickler, busy = _Pickler(file, self._names), in_use()
+        return due
+
+    def _write_changed(self, file: BinaryIO, is_last: bool, in_use: InUse) -> dict[str, Any]:
+        due = self._check_due(is_last, size_max := self._size_max(is_last))
+        saved: dict[str, Any] = {name: UNSAVED for name, one in self._variables.items()
+                                 if one.has_changed}
+        pickler, busy = _Pickler(file, self._names, size_max), in_use()
         for name, variable in due.items():
             if variable.has_changed and name not in busy:
-                start = file.tell()
                 with variable.timed():
-                    saved[name] = guarded(self._write, variable, pickler, default=UNPICKLABLE)
-                variable.size = file.tell() - start
-        # Threads have run on meanwhile.
-        return {**saved, **dict.fromkeys(busy | in_use(), IN_USE)}
+                    saved[name] = guarded(pickler.write_variable, variable, default=UNSAVED)
+                if saved[name] is UNSAVED:  # The memo has objects that the file lacks.
+                    pickler = _Pickler(file, self._names, size_max)
+        # Threads have run on meanwhile. Without one pickle, the later ones cannot be read.
+        late = in_use() - busy
+        return {**(dict.fromkeys(saved, UNSAVED) if late else saved),
+                **dict.fromkeys(busy | late, IN_USE)}
 
     def _write_index(self, file: BinaryIO, progress: dict[str, Any]) -> None:
         index = pickle.dumps({**progress, "variables": self._saved})
@@ -205,6 +254,7 @@ class Snapshot:
             self._saved = self._write_changed(file, is_last, in_use) if is_due else {}
             self._write_index(file, progress)
         os.replace(file.name, path)
+        self._saved_at = time.monotonic()
 
     def move(self, source: str, path: str, progress: dict[str, Any]) -> None:
         """Gives the file that was saved last another name and a later progress."""
@@ -212,39 +262,37 @@ class Snapshot:
             self._write_index(file, progress)
         os.replace(source, path)
 
-    def obstacles(self) -> dict[str, list[str]]:
-        """For each of OBSTACLES, the changed variables that the last file lacks."""
-        return {key: [type(self._variables[name].initial).__name__ if name == "self" else name
-                      for name, entry in self._saved.items() if entry is reason]
-                for key, reason in OBSTACLES.items()}
+    def names_in_use(self) -> list[str]:
+        """The variables that the last file lacks because threads were using them."""
+        return [name for name, entry in self._saved.items() if entry is IN_USE]
 
-    def _restore(self, unpickler: _Unpickler, name: str, digest: str, is_in_place: bool) -> None:
-        variable = self._variables.get(name)
-        value = guarded(unpickler.load, default=self)
-        if variable is None or value is self:
-            raise CannotResume(f"the trials changed '{name}', which cannot be restored")
-        variable.has_changed = True
-        # The script may have restored it itself.
-        if variable.digest not in (digest, variable.digest_of(value)):
-            raise CannotResume(f"'{name}' has another value than in the interrupted run, whose "
-                               "trials changed it")
-        variable.digest = digest
-        if not guarded(variable.restore, value, is_in_place, default=False):
-            raise CannotResume(f"the trials changed '{name}', which cannot be restored")
-
-    def restore(self, path: str, saved: dict[str, Any]) -> None:
-        for name, packed in saved.items():
-            if isinstance(packed, str):
-                raise CannotResume(f"the trials changed '{name}', which {packed}")
-        if not saved:
-            return
+    def _loaded(self, path: str, saved: dict[str, Any]) -> Iterator[tuple[str, Any]]:
+        """After a pickle that fails, those that share its memo cannot be read either."""
         with open(path, "rb") as file:
-            unpickler = _Unpickler(file, self._shared)
-            for name, (digest, is_in_place, *offset) in saved.items():
-                if offset:  # Older files have independent pickles.
+            unpickler: _Unpickler | None = _Unpickler(file, self._shared)
+            for name, (_, _, *offset) in saved.items():
+                if offset:
                     file.seek(*offset)
                     unpickler = _Unpickler(file, self._shared)
-                self._restore(unpickler, name, digest, is_in_place)
+                if unpickler is None or (value := guarded(unpickler.load, default=self)) is self:
+                    unpickler = None
+                else:
+                    yield name, value
+
+    def _restore(self, name: str, value: Any, digest: str, is_in_place: bool) -> bool:
+        """A variable that starts with another value keeps it, unless that is the saved one."""
+        variable = self._variables.get(name)
+        if variable is None or variable.digest not in (digest, variable.digest_of(value)):
+            return False
+        variable.has_changed, variable.digest = True, digest
+        return bool(guarded(variable.restore, value, is_in_place, default=False))
+
+    def restore(self, path: str, saved: dict[str, Any]) -> list[str]:
+        """Returns the variables that the trials had changed, but that are not restored."""
+        pickled = {name: entry for name, entry in saved.items() if not isinstance(entry, str)}
+        restored = {name for name, value in (self._loaded(path, pickled) if pickled else ())
+                    if self._restore(name, value, *pickled[name][:2])}
+        return [name.partition(" in ")[0] for name in saved if name not in restored]
 
 
 def read_snapshot(path: str) -> dict[str, Any]:

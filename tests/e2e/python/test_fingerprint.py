@@ -24,7 +24,7 @@ if "WINNOW_UNDER_TEST" in os.environ:
     os.environ["WINNOW_PROGRAM"] = os.environ["WINNOW_UNDER_TEST"]
 
 import winnow  # noqa: E402
-from winnow import _dependencies  # noqa: E402
+from winnow import _dependencies, _fingerprint  # noqa: E402
 from winnow._fingerprint import Fingerprint  # noqa: E402
 from winnow._run_times import split_times  # noqa: E402
 
@@ -50,6 +50,19 @@ EDITS = (
     "os.environ['FOLD'] = 'K'\ndef f(t): return os.environ.get('FOLD', 0)",
     "def g(): return K\ndef f(t): return t and t.suggest_categorical('g', [g])",
     "def f(t): return t and t.suggest_categorical('g', [lambda: K])",
+)
+# The two versions of each give different results.
+VERSIONS = (
+    ("class C: g = %s\ndef f(t): return C.g([1, 2])", "min", "max"),
+    ("class C: g = %s\ndef f(t): return C.g('a/b')", "os.path.dirname", "os.path.basename"),
+    ("@dataclasses.dataclass\nclass C: %s\ndef f(t): return C(1, 2).a",
+     "a: int; b: int", "b: int; a: int"),
+    ("d = {%s}\ndef f(t):\n d.update(x=1)\n return dict(**d)", "", "'k': 1, "),
+    ("d = [%s]\ndef f(t): return len(d)", "", "1"),
+    ("d = {%s'n': 1}\ndef f(t): return 'k' in d", "", "'k': 1, "),
+    ("class C: k = 1\nc = C()\n%s\ndef f(t): return c.k", "", "c.k = 2"),
+    ("class C: n = 1; %s\ndef f(t): return hasattr(C, 'k')", "", "k = 2"),
+    ("c = types.SimpleNamespace(n=1, %s)\ndef f(t): return dict(**vars(c))", "", "k=2"),
 )
 SCRIPT = IMPORTS + """\
 import json, lib
@@ -105,6 +118,17 @@ class FingerprintTest(unittest.TestCase):
                 one, two = (lambda n=n: cell(source, n)["f"] for n in (1, 2))
                 self.assertEqual(changes(one, one), [])
                 self.assertNotEqual(changes(one, two), [])
+
+    def test_added_and_replaced_members(self):
+        def load(source):
+            _fingerprint._filled.clear()  # As in a new process.
+            return cell(f"import types\n{source}")["f"]
+
+        for source, *versions in VERSIONS:
+            for order in versions, versions[::-1]:
+                with self.subTest(source):
+                    self.assertTrue(changes(*(functools.partial(load, source % one)
+                                              for one in order)))
 
     def test_module_imported_by_the_function(self):
         def version(text):

@@ -8,7 +8,7 @@ import sys
 from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_stop, tune, write  # noqa: E402
+from optuna_resuming import check_warning, tune, write  # noqa: E402
 
 
 def random_directories_come_back(lab):
@@ -82,14 +82,13 @@ TEMPORARY = """
 """
 
 
-def a_temporary_directory_keeps_its_files_or_stops(lab):
+def a_temporary_directory_keeps_its_files_or_warns(lab):
     write(lab, TEMPORARY.format(signal=9, is_scratch=False))
     tune(lab, status=-9)
     equal(tune(lab)[1], "3\n")
     write(lab, TEMPORARY.format(signal=2, is_scratch=False))
     tune(lab, status=130)
-    check_stop(lab, "the content of the deleted")
-    equal(tune(lab, "--study-only")[1], "1\n")
+    equal(check_warning(lab, "the content of the deleted"), "1\n")
 
 
 def a_deleted_scratch_directory_is_made_again(lab):
@@ -118,7 +117,7 @@ def a_temporary_file_keeps_the_best_model(lab):
 
 
 def temporary_data_is_made_again_and_compared(lab):
-    """The setup finds no stale files, also after a refused resume."""
+    """The setup finds no stale files."""
     write(lab, """
         import tempfile
         file = tempfile.NamedTemporaryFile("w", dir="..", delete=False)
@@ -135,9 +134,7 @@ def temporary_data_is_made_again_and_compared(lab):
     lab.write("data", "1")
     tune(lab, status=130)
     lab.write("data", "2")
-    check_stop(lab, "the file")
-    lab.write("data", "1")
-    equal(tune(lab)[1], "[1.0, 1.0] ['0', '1', 'link']\n")
+    equal(check_warning(lab, "the file"), "[1.0, 2.0] ['0', '1', 'link']\n")
 
 
 def a_temporary_file_is_deleted_at_the_end(lab):
@@ -157,6 +154,6 @@ if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(random_directories_come_back, ids_come_back_only_within_a_run,
-         a_temporary_directory_keeps_its_files_or_stops, a_deleted_scratch_directory_is_made_again,
+         a_temporary_directory_keeps_its_files_or_warns, a_deleted_scratch_directory_is_made_again,
          a_temporary_file_keeps_the_best_model, temporary_data_is_made_again_and_compared,
          a_temporary_file_is_deleted_at_the_end, shares_python=True)

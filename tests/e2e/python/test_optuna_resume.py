@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A resumed Optuna script gives what an uninterrupted one gives, or stops and changes no file."""
+"""A resumed Optuna script gives what an uninterrupted one gives, or warns of the differences."""
 import importlib.util
 import shutil
 import sys
@@ -8,7 +8,7 @@ from pathlib import Path
 from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
+from optuna_resuming import check_exact, check_stop, check_warning, tune, write  # noqa: E402
 from optuna_runner import PYTHON  # noqa: E402
 
 
@@ -67,12 +67,12 @@ def an_objective_of_a_library_comes_back(lab):
         shutil.rmtree(lab.path("plain"))
 
 
-def edits_stop_it(lab):
+def changed_inputs_give_one_warning(lab):
     write(lab, """
         config = json.load(open("config.json"))
         open("results", "w").close()
         def objective(trial):
-            if trial.number == 1: interrupt("once")
+            if trial.number < 2: interrupt(trial.number)
             config["last"] = trial.number
             note("results", trial.number)
             return float(open(os.path.join("data", "train.csv")).read())
@@ -84,34 +84,56 @@ def edits_stop_it(lab):
     lab.write("work/data/train.csv", "1")
     tune(lab, status=130)
     lab.write("work/data/train.csv", "2")
-    check_stop(lab, "the file 'data/train.csv' changed")
-    lab.write("work/data/train.csv", "1")
     lab.write("work/config.json", '{"epochs": 100}')
-    check_stop(lab, "'config' has another value")
-    done = lab.start("optuna", "--http", "none", "--study-only", PYTHON, "tune.py",
-                     within=("env", "-C", lab.path("work")))
-    equal((done.wait(), done.out()), (0, "100 [1.0, 1.0, 1.0]\n"))
+    check_warning(lab, "the file 'data/train.csv' changed", "changes to 'config'", status=130)
+    equal(lab.lines("work/results"), ["0", "1"])
+    _, output, errors = tune(lab, "--study-only")
+    equal((output, "changes to 'config' are not" in errors), ("100 [1.0, 2.0, 2.0]\n", True))
 
 
-def what_is_lost_stops_it(lab):
-    for number, (objective, callback, between, says) in enumerate([
-            ("kept.append(lambda: 1)", "pass", "pass", "'kept', which cannot be pickled"),
-            ("trial.set_user_attr('f', lambda: 1)", "pass", "pass", "cannot be pickled"),
-            ("pass", "os._exit(130)", "pass", "or in its callbacks"),
-            ("note('best', fold)", "pass", "open('best').read()", "reads 'best' after a")]):
-        write(lab, f"""
-            kept = []
-            def objective(trial):
-                {objective}
-                if fold == 1: interrupt({number})
-                return 0
-            def callback(study, trial): {callback}
-            for fold in 0, 1:
-                optuna.create_study().optimize(objective, n_trials=2, callbacks=[callback])
-                {between}
-        """)
-        tune(lab, "--new", status=130)
-        check_stop(lab, says)
+def what_is_lost_gives_one_warning(lab):
+    """Also for two calls, and the variables on both sides of a lost one come back."""
+    write(lab, """
+        import collections, secrets
+        before, lost, after = [], [], []
+        history, name = collections.defaultdict(lambda: []), secrets.token_hex()
+        def objective(trial):
+            before.append(row := [name[:0]]), lost.append(lambda: row), after.append(row)
+            history[fold].append(trial.number)
+            trial.set_user_attr("f", lambda: 1)
+            note("best", fold)
+            if fold == 1: interrupt("once")
+            return 0
+        for fold in 0, 1:
+            optuna.create_study().optimize(objective, n_trials=2)
+            open("best").read()
+        print(len(before), len(lost), after == before, dict(history))
+    """)
+    tune(lab, status=130)
+    equal(check_warning(lab, "'name'", "changes to 'lost' are", "cannot be pickled", "read 'best'"),
+          "4 1 True {0: [0, 1], 1: [0, 1]}\n")
+
+
+def a_killed_callback_is_not_called_again(lab):
+    write(lab, """
+        def callback(study, trial):
+            note("called", trial.number)
+            if trial.number == 1: os._exit(130)
+        optuna.create_study().optimize(lambda trial: 0, n_trials=3, callbacks=[callback])
+    """)
+    tune(lab, status=130)
+    check_warning(lab, "/1' were cut short")
+    equal(lab.lines("work/called"), ["0", "1", "2"])
+
+
+def another_objective_stops_it(lab):
+    write(lab, """
+        def first(trial): return interrupt("once") or 0
+        def second(trial): return 1
+        optuna.create_study().optimize(second if os.path.exists("../once") else first, n_trials=2)
+    """)
+    tune(lab, status=130)
+    check_stop(lab, "the code of 'objective' changed")
 
 
 def a_skipped_call_is_explained(lab):
@@ -161,18 +183,18 @@ def killed_subprocesses_give_no_result(lab):
     """, interruptions=1)
 
 
-def an_edit_between_calls_stops_it(lab):
+def a_change_between_calls_gives_a_warning(lab):
     lab.write("work/top", "1")
     write(lab, """
         top, study = float(open("top").read()), optuna.create_study()
         for _ in range(3):
             study.optimize(lambda trial: trial.suggest_float("x", 0, top), n_trials=1)
-            if len(study.trials) == 2: os.kill(os.getpid(), 2)
+            if len(study.trials) == 2 and top == 1: os.kill(os.getpid(), 2)
     """)
     messages = tune(lab, status=130)[2]
     equal((messages.count("winnow: sweep "), "winnow resume" in messages), (1, False), messages)
     lab.write("work/top", "2")
-    check_stop(lab, "'top' changed")
+    check_warning(lab, "'top' changed")
 
 
 def a_late_error_keeps_the_trials(lab):
@@ -197,38 +219,15 @@ def a_late_error_keeps_the_trials(lab):
     equal(len(lab.json("ls")), 2, "sweeps")
 
 
-def a_late_error_in_a_tuner_keeps_the_trials(lab):
-    script = """
-        class Tuner:
-            def __init__(self, config): self.config = config
-            def objective(self, trial): return self.config["value"]
-            def {method}(self): print(1 / self.config["top"])
-        tuner = Tuner(dict(value={value}, top={top}))
-        optuna.create_study().optimize(tuner.objective, n_trials=2)
-        tuner.report()
-    """
-    for method, value, top in ("reprot", 1, 0), ("reprot", 2, 0), ("report", 2, 1):
-        write(lab, script.format(method=method, value=value, top=top))
-        tune(lab, status=1 - top)
-        equal(len(lab.json("ls")), value, "sweeps")
-
-
-def modules_that_methods_import_count_if_used(lab):
-    write(lab, """
-        sys.dont_write_bytecode = True
-        class Tuner:
-            def objective(self, trial):
-                import model
-                return model.value
-            def report(self): import plots
-        optuna.create_study().optimize(Tuner().objective, n_trials=1)
-        Tuner().report()
-    """)
-    for value, divisor in (1, 0), (2, 0), (2, 1):
-        lab.write("work/model.py", f"value = {value}")
-        lab.write("work/plots.py", f"1 / {divisor}")
-        tune(lab, status=1 - divisor)
-        equal(len(lab.json("ls")), value, "sweeps")
+def an_edit_after_the_last_call_repeats_it(lab):
+    for value, status in (1, 130), (2, 0):
+        write(lab, f"""
+            study = optuna.create_study()
+            study.optimize(lambda trial: {value}, n_trials=1)
+            print(study.best_value)
+            if study.best_value == 1: raise KeyboardInterrupt
+        """)
+        equal(tune(lab, status=status)[1], f"{value}.0\n")
 
 
 def saved_work_may_be_skipped(lab):
@@ -384,15 +383,31 @@ def a_large_variable_is_not_copied(lab):
     equal(list(Path(lab.folder).rglob("snapshot")), [])
 
 
+def a_large_variable_is_saved_only_at_an_interrupt(lab):
+    write(lab, """
+        table, seen = [], []
+        def objective(trial):
+            if not table: table.extend(np.zeros((1000, 1000), order="F") for _ in range(9))
+            seen.append(trial.number)
+            if trial.number == 2: interrupt("once", 9)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=4)
+        print(seen, int(open("/proc/self/io").read().split()[3]) < 1 << 20)
+    """)
+    tune(lab, status=-9)
+    equal(check_warning(lab, "changes to 'table' are"), "[0, 1, 2, 3] True\n")
+
+
 if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
-    main(variables_come_back, an_objective_of_a_library_comes_back, edits_stop_it,
-         what_is_lost_stops_it, a_skipped_call_is_explained, later_trials_are_not_seen,
-         killed_subprocesses_give_no_result, an_edit_between_calls_stops_it,
-         a_late_error_keeps_the_trials, a_late_error_in_a_tuner_keeps_the_trials,
-         modules_that_methods_import_count_if_used, saved_work_may_be_skipped,
-         a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
+    main(variables_come_back, an_objective_of_a_library_comes_back, changed_inputs_give_one_warning,
+         what_is_lost_gives_one_warning, a_killed_callback_is_not_called_again,
+         another_objective_stops_it, a_skipped_call_is_explained, later_trials_are_not_seen,
+         killed_subprocesses_give_no_result, a_change_between_calls_gives_a_warning,
+         a_late_error_keeps_the_trials, an_edit_after_the_last_call_repeats_it,
+         saved_work_may_be_skipped, a_caught_interrupt_is_repeated, an_abandoned_trial_fails,
          a_late_change_of_a_large_variable_comes_back, kills_at_the_end_of_a_trial,
          a_moved_call_with_no_trials_left_is_the_same, lost_variables_are_named_again,
-         a_large_variable_is_not_copied, shares_python=True)
+         a_large_variable_is_not_copied, a_large_variable_is_saved_only_at_an_interrupt,
+         shares_python=True)

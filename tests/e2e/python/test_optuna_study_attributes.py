@@ -9,7 +9,7 @@ import sys
 from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
+from optuna_resuming import check_exact, check_warning, tune, write  # noqa: E402
 
 
 def attributes_of_a_stored_study_come_back(lab):
@@ -171,7 +171,7 @@ def an_edited_config_reaches_the_attributes(lab):
         equal(tune(lab, status=1)[1], output)
 
 
-def a_changed_attribute_stops_before_the_storage_changes(lab):
+def a_changed_attribute_gives_a_warning(lab):
     """Whatever the value's source, and also if the key is new, or beside a random name."""
     for number, storage in enumerate((None, "sqlite:///s.db")):
         write(lab, f"""
@@ -187,11 +187,9 @@ def a_changed_attribute_stops_before_the_storage_changes(lab):
         """)
         lab.write(".config", '{"scale": 1, "note": "old"}')
         tune(lab, status=130)
-        for config, key in ('{"scale": 2}', "scale"), ('{"scale": 1, "more": 1}', "more"):
-            lab.write(".config", config)
-            check_stop(lab, f"the value of 'study.user_attrs[{key}]' changed")
-        lab.write(".config", '{"scale": 1, "note": "new"}')
-        equal(tune(lab)[1], "1 new\n")
+        lab.write(".config", '{"scale": 2, "more": 1, "note": "new"}')
+        names = "'study.user_attrs[more]', 'study.user_attrs[scale]'"
+        equal(check_warning(lab, f"the value of {names} changed"), "2 new\n")
 
 
 def workers_are_warned_only_of_keys_that_they_read(lab):
@@ -213,5 +211,5 @@ else:
          workers_keep_and_see_stored_attributes, a_flag_does_not_skip_the_next_stage,
          an_edited_attribute_starts_again, an_unnamed_attribute_gives_a_warning,
          an_edited_attribute_is_not_restored, an_edited_config_reaches_the_attributes,
-         a_changed_attribute_stops_before_the_storage_changes,
+         a_changed_attribute_gives_a_warning,
          workers_are_warned_only_of_keys_that_they_read, shares_python=True)

@@ -10,7 +10,7 @@ from pathlib import Path
 from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_exact, check_stop, files, tune, write  # noqa: E402
+from optuna_resuming import check_exact, check_warning, files, tune, write  # noqa: E402
 
 
 def indirectly_read_data_counts(lab):
@@ -35,17 +35,19 @@ def indirectly_read_data_counts(lab):
             if trial.number == 2: interrupt("once", 9)
             return 0
         optuna.create_study().optimize(objective, n_trials=3)
+        raise KeyboardInterrupt
     """)
     tune(lab, status=-9)
+    tune(lab, status=130)
     for name in (*edited, *unread, "shards/predictions.csv"):
         lab.write(f"work/{name}", text.replace("1", "2"))
-    check_stop(lab, *edited[:3], "x/*/*.n")
+    check_warning(lab, *edited[:3], "x/*/*.n", status=130)
     for name in (*edited, *added):
         lab.write(f"work/{name}", text)
-    check_stop(lab, "shards/part*.csv", "images/*/*.png", "years/*.txt")
+    check_warning(lab, "shards/part*.csv", "images/*/*.png", "years/*.txt", status=130)
     for name in added:
         os.unlink(lab.path("work", name))
-    tune(lab)
+    assert "although" not in tune(lab, status=130)[2]
 
 
 def writes_of_libraries_leave_a_backup(lab):
@@ -135,22 +137,6 @@ def wrapped_functions_look_like_the_originals(lab):
         optuna.create_study().optimize(objective, n_trials=2)
         print(remove.__name__)
     """, interruptions=1)
-
-
-def a_known_obstacle_stops_before_the_setup(lab):
-    write(lab, """
-        os.system("rm -f table")
-        model = None
-        def objective(trial):
-            global model
-            model = lambda: 0
-            note("table", trial.number)
-            return interrupt("once") or 0
-        optuna.create_study().optimize(objective, n_trials=2)
-    """)
-    assert "--study-only" in tune(lab, status=130)[2]
-    check_stop(lab, "'model', which cannot be pickled")
-    assert "changes to 'model' are not restored" in tune(lab, "--study-only")[2]
 
 
 def files_that_the_setup_writes_may_have_another_time(lab):
@@ -378,7 +364,6 @@ else:
     main(indirectly_read_data_counts, writes_of_libraries_leave_a_backup,
          databases_are_compared_by_their_rows, orphans_do_not_run_beside_the_rerun,
          a_rerun_of_subprocesses_is_reported, wrapped_functions_look_like_the_originals,
-         a_known_obstacle_stops_before_the_setup,
          files_that_the_setup_writes_may_have_another_time,
          later_files_are_backed_up, a_config_from_a_shell_keeps_its_directory,
          a_named_output_is_backed_up_anywhere, a_link_does_not_lead_into_another_run,

@@ -7,7 +7,7 @@ import sys
 from lab import WINNOW, equal, main, repo, wait_for
 
 sys.path.insert(0, repo("tests", "peers"))
-from optuna_resuming import check_exact, check_stop, tune, write  # noqa: E402
+from optuna_resuming import check_exact, check_warning, tune, write  # noqa: E402
 from optuna_runner import PYTHON  # noqa: E402
 
 
@@ -117,8 +117,7 @@ def forced_threads_stop_after_a_kill(lab):
     assert "one at a time despite n_jobs" in tune(lab, status=130)[2]
     lab.fails("optuna", "--threads", "--slots=2", PYTHON, "work/tune.py", says="--threads")
     assert "sets and then reads 'rate'" in tune(lab, "--threads", status=-9)[2]
-    check_stop(lab, "'rate")
-    tune(lab, "--threads", "--study-only")
+    assert "changes to 'rate" in tune(lab, "--threads")[2]
     equal(states(lab), ["finished"] * 6)
 
 
@@ -239,8 +238,7 @@ def a_kill_in_a_callback_stops_a_resume(lab):
         study.optimize(lambda trial: 0, 4, n_jobs=2, callbacks=[record])
     """)
     tune(lab, status=-9)
-    check_stop(lab, "in its callbacks")
-    tune(lab, "--study-only")
+    check_warning(lab, "were cut short")
     equal(lab.lines("work/handled").count("2"), 1)
     equal(states(lab), ["finished"] * 4)
 
