@@ -4,24 +4,16 @@ process, `best` starts again, so the next trial replaces that model with its own
 from __future__ import annotations
 
 import contextlib
-import filecmp
 import glob
 import os
 import shutil
 from collections.abc import Callable, Iterable, Iterator
 
-from winnow._data_files import FILES_MAX, modified_time, starts_with
+from winnow._data_files import FILES_MAX, modified_time
 from winnow._shared_directory import if_unused, use
 from winnow._study import Study
 from winnow._trial_files import (PARENT, TrialFiles, backup_path, backup_prefix, best_of, copy_file,
-                                 summary)
-
-
-def _is_intact(path: str, backup: str) -> bool:
-    """A log may have grown."""
-    with contextlib.suppress(OSError):
-        return filecmp.cmp(path, backup) or starts_with(path, backup)
-    return False
+                                 is_intact, summary)
 
 
 class BestSoFar:
@@ -74,7 +66,7 @@ class BestSoFar:
     def _lost_files(self, was_shared: Callable[[], bool]) -> list[str]:
         """One that worse trials write too, such as a checkpoint, never held the best model.
         That cannot be told while other processes write it."""
-        lost = [path for path, backup in self._backups.items() if not _is_intact(path, backup)
+        lost = [path for path, backup in self._backups.items() if not is_intact(path, backup)
                 and (os.path.exists(path) or backup.startswith(self._prefix))]
         lost += [path for path, before in self._unsaved.items() if modified_time(path) != before]
         all_improved = self._values == sorted(self._values, key=self._distance, reverse=True)

@@ -21,7 +21,7 @@ from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
 from winnow._inspection import guarded, instance_dict
-from winnow._run_times import GAP, LAUNCH_S, STARTED, is_clock_reading, split_times
+from winnow._run_times import GAP, LAUNCH_S, STARTED, TEXT_MAX, is_clock_reading, split_times
 from winnow._wrapping import Wrapper
 
 _T = TypeVar("_T")
@@ -33,9 +33,8 @@ ITEMS_MAX = 2000
 # The rest of a value is left out.
 NODES_MAX = 20_000
 DEPTH_MAX = 100
-# Longer lists and texts are data, in which times count.
+# Longer lists are data, in which times count.
 SETTINGS_MAX = 200
-SETTING_CHARS_MAX = 4096
 
 _SCALARS = frozenset({type(None), bool, int, float, complex, str, bytes})
 # The objects of these packages provide a service. Their state says nothing about results.
@@ -360,7 +359,7 @@ class TimelessDigester(Digester):
             return GAP
         if (issubclass(kind, datetime.datetime)
                 or (kind is int and STARTED - LAUNCH_S <= value < 1 << 64)
-                or (kind is str and len(value) <= SETTING_CHARS_MAX)):
+                or (kind is str and len(value) <= TEXT_MAX)):
             rest, times = split_times(str(value), STARTED - LAUNCH_S, int(time.time()))
             self.times += times
             return rest if times else value

@@ -9,11 +9,14 @@ import io
 import os
 import re
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from pathlib import PurePath
 from typing import Any, NamedTuple
 
 # A text with more times is data.
 TIMES_MAX = 20
+# The same for a longer one.
+TEXT_MAX = 4096
 # Stands for a time that was taken out of a text.
 GAP = "\uffff"
 # A shell may put the time into a script's arguments this long before it starts.
@@ -22,6 +25,9 @@ _DAY_S = 86400
 # A space stands for any separator, or none.
 _DATE_FORMATS = ("%Y %m %d", "%y %m %d", "%d %m %Y", "%m %d %Y", "%d %m %y", "%m %d %y", "%m %d",
                  "%a %b %-d", "%Y %b %d", "%d %b %Y", "%b %d %Y", "%b %d")
+# Without separators. A name may have only a date, or only the time of day.
+_PARTIAL_FORMATS = ("%H%M", "%y%m%d", "%d%m%Y", "%m%d%Y")
+_DIGITS_MIN = 6
 _SEPARATOR = "[-_/.,:T ]{0,2}"
 # Seconds follow the same separator as minutes, unlike the fold in `0900_01`.
 _CLOCK = (r"(?P<hour>[01]\d|2[0-3])(?P<mark>[-_:.h]?)(?P<minute>[0-5]\d)"
@@ -78,6 +84,32 @@ def split_times(text: str, first: int, last: int) -> tuple[str, list[str]]:
             times.append(match[0])
             end = match.end()
     return (GAP.join([*parts, text[end:]]), times) if len(times) <= TIMES_MAX else (text, [])
+
+
+def split_run_times(text: str) -> tuple[str, list[str]]:
+    """For the times since this process started."""
+    return split_times(text, STARTED, int(time.time()))
+
+
+def run_time_filter() -> Callable[[Any], bool]:
+    """Whether a value may have the date or the time of this run. It accepts more than
+    `split_times`, so the caller must confirm that with the value of another run."""
+    seconds = [*range(STARTED, now := int(time.time()), 60), now]
+    times = {str(second // 100) for second in seconds} | {
+        time.strftime(form, zone(second)) for second in seconds for form in _PARTIAL_FORMATS
+        for zone in (time.localtime, time.gmtime)}
+
+    def has_time(value: Any) -> bool:
+        if type(value) is int:
+            return STARTED <= value <= now
+        text = str(value) if issubclass(type(value), (str, PurePath)) else ""
+        digits = re.sub(r"\D", "", text) if len(text) < TEXT_MAX else ""
+        return len(digits) >= _DIGITS_MIN and any(one in digits for one in times)
+    return has_time
+
+
+def differ_in_digits(old: str, new: str) -> bool:
+    return old != new and re.sub(r"\d", "", old) == re.sub(r"\d", "", new)
 
 
 def join_times(text: str, times: list[str]) -> str:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import bisect
 import contextlib
+import filecmp
 import functools
+import itertools
+import math
 import os
 import shutil
 from collections.abc import Callable, Iterable, Mapping
 
-from winnow._data_files import FILES_MAX, SAMPLE_BYTES, modified_time
+from winnow._data_files import FILES_MAX, SAMPLE_BYTES, modified_time, starts_with
 from winnow._ledger import Message
 from winnow._program import WinnowError
 from winnow._reads import MODULE_ENDINGS, named_files
@@ -17,7 +20,7 @@ from winnow._run_times import NewTime
 from winnow._study import Study
 from winnow._walk import walk
 
-# Of the trials other than the best one.
+# Of one backup, apart from the best trial's files.
 COPIED_BYTES_MAX = 1 << 28
 # The clock that dates files advances once per tick of the kernel.
 FILE_CLOCK_LAG_MS = 10
@@ -41,8 +44,8 @@ def backup_prefix(study: Study, kind: str) -> str:
                         f"{kind}-backup-{study._info['id'][:8]}-")
 
 
-def backup_path(directory: str, path: str) -> str:
-    return os.path.join(directory, os.path.relpath(path).replace("..", PARENT))
+def backup_path(directory: str, path: str, top: str = os.curdir) -> str:
+    return os.path.join(directory, os.path.relpath(path, top).replace("..", PARENT))
 
 
 def copy_file(source: str, target: str) -> bool:
@@ -66,14 +69,20 @@ def copy_file(source: str, target: str) -> bool:
     return True
 
 
-def _during(rows: Iterable[Message]) -> Callable[[float], bool]:
-    """Whether one of these trials was running when a file got that time."""
-    periods = sorted((row["start_time"] - FILE_CLOCK_LAG_MS, row["end_time"] + 1) for row in rows)
-    starts = [start for start, _ in periods]
-    ends = [0]  # The latest among the first 0, 1, 2… periods, which may overlap.
-    for _, end in periods:
-        ends.append(max(ends[-1], end))
-    return lambda when: 1000 * when <= ends[bisect.bisect(starts, 1000 * when)]
+def is_intact(path: str, backup: str) -> bool:
+    """A log may have grown."""
+    with contextlib.suppress(OSError):
+        return filecmp.cmp(path, backup) or starts_with(path, backup)
+    return False
+
+
+def during(periods: Iterable[tuple[float, float]]) -> Callable[[float], bool]:
+    """Whether a time is in one of these periods, which may overlap."""
+    ordered = sorted(periods)
+    starts = [start for start, _ in ordered]
+    # The latest among the first 0, 1, 2… periods.
+    ends = list(itertools.accumulate((end for _, end in ordered), max, initial=-math.inf))
+    return lambda when: when <= ends[bisect.bisect(starts, when)]
 
 
 class TrialFiles:
@@ -107,8 +116,9 @@ class TrialFiles:
                 if row.get("start_time") and row.get("end_time")]
 
     def _written_by(self, rows: Iterable[Message]) -> list[str]:
-        is_theirs = _during(rows)
-        return [path for path, when in self._files.items() if is_theirs(when)]
+        is_theirs = during((row["start_time"] - FILE_CLOCK_LAG_MS, row["end_time"] + 1)
+                           for row in rows)
+        return [path for path, when in self._files.items() if is_theirs(1000 * when)]
 
     def of_trial(self, number: int | None) -> list[str]:
         return self._written_by(row for row in self._trials if row["number"] == number)

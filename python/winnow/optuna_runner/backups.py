@@ -14,13 +14,12 @@ import shutil
 import sys
 from collections.abc import Callable, Iterable
 
-from winnow._data_files import file_time, modified_time, starts_with
+from winnow._data_files import file_time, modified_time
+from winnow._trial_files import COPIED_BYTES_MAX, backup_path, copy_file, during, is_intact
 from winnow._walk import walk
 from winnow.optuna_runner.script import notify, quoted
 from winnow.optuna_runner.state import Run
 
-# The remaining files get hard links, which survive only their deletion or replacement.
-COPIED_BYTES_MAX = 1 << 28
 # Of those that were written after the script's exit.
 LATE_FILES_MAX = 1000
 # Such a file probably belongs to a running program, if it is no older than this.
@@ -61,9 +60,9 @@ def _end_of_writes(run: Run) -> float:
 
 def _time_filter(run: Run) -> Callable[[float], bool]:
     """Whether a file with that time may have results of trials."""
-    calls = [(call.get("start", math.inf), call.get("end", math.inf))
-             for call in run.record["calls"]]
-    return lambda when: any(start <= when <= end for start, end in calls) and not any(
+    in_call = during((call.get("start", math.inf), call.get("end", math.inf))
+                     for call in run.record["calls"])
+    return lambda when: in_call(when) and not any(
         start <= when < end for start, end in run.record.get("setups", []))
 
 
@@ -92,7 +91,7 @@ class Backups:
                     self._files[database] = os.stat(database)
 
     def _backup_of(self, path: str) -> str:
-        return os.path.join(self._directory, path.removeprefix(self._top + os.sep).lstrip(os.sep))
+        return backup_path(self._directory, path, self._top)
 
     def _is_late(self, path: str) -> bool:
         return self._files[path].st_mtime > self._end and path not in self._outputs
@@ -109,15 +108,15 @@ class Backups:
             del self._files[path]
 
     def _copy(self) -> None:
+        """The remaining files get hard links, which survive only their deletion or replacement."""
         total = 0
         for path, status in sorted(self._files.items(),
                                    key=lambda item: (self._is_late(item[0]), item[1].st_size)):
             total += status.st_size
-            with contextlib.suppress(OSError):
-                os.makedirs(os.path.dirname(backup := self._backup_of(path)), exist_ok=True)
-                if total <= COPIED_BYTES_MAX:
-                    shutil.copyfile(path, backup)
-                else:
+            backup = self._backup_of(path)
+            if total > COPIED_BYTES_MAX or not copy_file(path, backup):
+                with contextlib.suppress(OSError):
+                    os.makedirs(os.path.dirname(backup), exist_ok=True)
                     os.link(path, backup)
 
     def _has_backup(self, path: str) -> bool:
@@ -136,7 +135,7 @@ class Backups:
                 return is_rewritten and not has_grown
             if (has_lost := _has_lost_rows(path, backup := self._backup_of(path))) is not None:
                 return has_lost
-            return is_rewritten and not starts_with(path, backup)
+            return is_rewritten and not is_intact(path, backup)
         return True
 
     def discard(self, path: str) -> None:

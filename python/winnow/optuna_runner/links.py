@@ -8,14 +8,12 @@ import fnmatch
 import glob
 import os
 import pathlib
-import time
 from collections.abc import Iterable, Mapping
 
-from winnow._run_times import GAP, PROCESS_START, STARTED, split_times
+from winnow._run_times import GAP, PROCESS_START, TEXT_MAX, split_run_times
 from winnow._walk import walk
 from winnow.optuna_runner.script import CannotResume, notify
 from winnow.optuna_runner.script_files import installed_files
-from winnow.optuna_runner.timestamps import TEXT_MAX
 
 
 def find(home: str, strings: set[str]) -> tuple[list[str], list[str]]:
@@ -47,7 +45,7 @@ def targets(links: Iterable[str]) -> dict[str, str]:
 
 
 def _has_only_new_time(link: str, old: str, new: str) -> bool:
-    rest = split_times(new, STARTED, int(time.time()))[0]
+    rest = split_run_times(new)[0]
     return (os.lstat(link).st_mtime >= PROCESS_START
             and fnmatch.fnmatch(old, glob.escape(rest).replace(GAP, "*")))
 

@@ -95,8 +95,7 @@ class CallRecord:
         self.signature = variables.call_signature(self._study, function)
         # With the snapshot's names, which restoring it may change.
         self.objective_uses = variables.dependencies(function)
-        self._stamps = timestamps.find(self._driver.started, {**variables.callers_locations(),
-                                                              **self._used.locations})
+        self._stamps = timestamps.find({**variables.callers_locations(), **self._used.locations})
         self.snapshot = Snapshot(self._used, self._study)
 
     @property
@@ -275,6 +274,8 @@ class CallRecord:
         # Those that the objective does not name are no reason to start again.
         keys = reachable_keys(self.objective_uses, self._changed_attributes(earlier, now))
         found[differences.VALUE] += map(_attribute_name, sorted(keys))
+        if not self._run.record.get("edited"):  # The variable that leads to that code is named.
+            del found[differences.CODE]
         for clause, names in found.items():
             driver.differences.add(clause, names)
         driver.resumed_files.changed_inputs.update(found[differences.FILE])

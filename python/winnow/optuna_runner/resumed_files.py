@@ -11,12 +11,11 @@ import math
 import os
 import shutil
 import sys
-import time
 from typing import Any
 
 from winnow._data_files import changed_data, file_time, modified_time
 from winnow._reads import ReadObserver
-from winnow._run_times import STARTED, split_times
+from winnow._run_times import split_run_times
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.generated_files import GeneratedFiles
 from winnow.optuna_runner.script import CannotResume, quoted
@@ -178,7 +177,7 @@ class ResumedFiles:
     def _remove_unused_directories(self, pid: int) -> None:
         """Those that the repeated setup has named by the time, and that have stayed empty."""
         for path in sorted(installed_files().created, reverse=True):
-            if os.getpid() == pid and split_times(path, STARTED, int(time.time()))[1]:
+            if os.getpid() == pid and split_run_times(path)[1]:
                 with contextlib.suppress(OSError):
                     os.rmdir(path)
 

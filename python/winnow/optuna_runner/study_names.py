@@ -5,12 +5,11 @@ from __future__ import annotations
 import functools
 import inspect
 import os
-import time
 from collections.abc import Callable
 from typing import Any
 
 from winnow._digest import text_hash
-from winnow._run_times import GAP, STARTED, join_times, split_times
+from winnow._run_times import GAP, join_times, split_run_times
 from winnow.optuna_runner.state import Run
 from winnow.optuna_runner.variables import call_site
 
@@ -54,7 +53,7 @@ class StudyNames:
 
     def original(self, text: str) -> str:
         """Uses count in their order, since each round of a loop may have its own time."""
-        pattern, times = split_times(text, STARTED, int(time.time()))
+        pattern, times = split_run_times(text)
         recorded = self._next_use(text, times)
         if not times:
             return text
