@@ -278,7 +278,6 @@ class CallRecord:
             del found[differences.CODE]
         for clause, names in found.items():
             driver.differences.add(clause, names)
-        driver.resumed_files.changed_inputs.update(found[differences.FILE])
 
     def _check_files(self, earlier: dict[str, Any], path: str) -> None:
         """Stops if the remaining trials would destroy the files of another run."""

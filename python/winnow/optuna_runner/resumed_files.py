@@ -35,7 +35,6 @@ class ResumedFiles:
         self._backups: Backups | None = None
         self.started = file_time()
         self.generated = GeneratedFiles(run, script)
-        self.changed_inputs: set[str] = set()  # Data files that differ from the recorded ones.
         self.is_active = False
 
     @property
@@ -139,11 +138,11 @@ class ResumedFiles:
             self.generated.forget_changed()
 
     def _unchanged_inputs(self) -> set[str]:
-        """These can differ only in their time, which the rest of the run must share."""
+        """The remaining trials must find the data and the times that the earlier ones had."""
         call = self._run.record["calls"][-1]
         configs = call.get("configs", {})
-        data = call.get("data", {}).keys() - self.changed_inputs
-        return set(map(os.path.realpath, [*data, *(configs.keys() - changed_data(configs))]))
+        return set(map(os.path.realpath,
+                       [*call.get("data", {}), *(configs.keys() - changed_data(configs))]))
 
     def release(self) -> None:
         if not self.is_active:

@@ -9,7 +9,6 @@ from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
 from optuna_resuming import check_exact, check_stop, check_warning, tune, write  # noqa: E402
-from optuna_runner import PYTHON  # noqa: E402
 
 
 def variables_come_back(lab):
@@ -98,7 +97,7 @@ def what_is_lost_gives_one_warning(lab):
         before, lost, after = [], [], []
         history, name = collections.defaultdict(lambda: []), secrets.token_hex()
         def objective(trial):
-            before.append(row := [name[:0]]), lost.append(lambda: row), after.append(row)
+            before.append(row := [name[:0]]), lost.append(lambda: 0), after.append(row)
             history[fold].append(trial.number)
             trial.set_user_attr("f", lambda: 1)
             note("best", fold)

@@ -153,18 +153,17 @@ def files_that_the_setup_writes_may_have_another_time(lab):
         def objective(trial):
             os.system(f"read out _ <run.txt; zcat data.gz >$out/{trial.number}")
             open(open("run.txt").read().split()[0] + "/copy").close()
-            if trial.number == 1: interrupt("once", 9)
+            if trial.number == 1: interrupt("once", 9), interrupt("twice", 9)
             return 0
         optuna.create_study().optimize(objective, n_trials=3)
         print(*sorted(os.listdir(OUT)))
     """)
     tune(lab, status=-9)
+    assert "although" not in tune(lab, status=-9)[2]
     lab.write("work/rate", "2")
-    errors = tune(lab, status=2)[2]
-    assert "'run.txt'" in errors and "/copy'" in errors, errors
-    lab.write("work/rate", "1")
     _, output, errors = tune(lab)
     equal(output, "0 1 2 copy\n")
+    assert "'run.txt'" in errors and "/copy'" in errors, errors
     assert "'OUT' keeps its value" in errors, errors
 
 
