@@ -17,7 +17,8 @@ from typing import Any
 
 from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
 from winnow._fingerprint import PARTS_MAX, is_users
-from winnow._inspection import guarded, nested_code, user_frames
+from winnow._inspection import guarded, user_frames
+from winnow._source import nested_code
 
 # Of a list or a tuple such as `best = [loss, model]`.
 RECORD_ITEMS_MAX = 3

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 import traceback
 import types
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Any, TypeVar, cast
 
 _T = TypeVar("_T")
@@ -22,13 +22,6 @@ def guarded(inspect: Callable[..., _T], *args: Any, default: Any) -> _T:
 def instance_dict(value: Any) -> dict[str, Any]:
     """Bypasses __getattr__, with which lazy objects load things."""
     return guarded(lambda: dict(object.__getattribute__(value, "__dict__")), default={})
-
-
-def nested_code(code: types.CodeType) -> Iterator[types.CodeType]:
-    for one in code.co_consts:
-        if isinstance(one, types.CodeType):
-            yield one
-            yield from nested_code(one)
 
 
 def user_frames(is_user_file: Callable[[str], bool]) -> list[types.FrameType]:

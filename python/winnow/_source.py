@@ -7,12 +7,17 @@ import functools
 import linecache
 import types
 import warnings
-from collections.abc import Hashable
+from collections.abc import Hashable, Iterator
 from typing import Union
 
-from winnow._inspection import nested_code
-
 Definition = Union[ast.FunctionDef, ast.Lambda]
+
+
+def nested_code(code: types.CodeType) -> Iterator[types.CodeType]:
+    for one in code.co_consts:
+        if isinstance(one, types.CodeType):
+            yield one
+            yield from nested_code(one)
 
 
 def _summary(code: types.CodeType) -> Hashable:
