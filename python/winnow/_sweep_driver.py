@@ -222,13 +222,13 @@ class SweepDriver:
         if self.interrupted:
             raise KeyboardInterrupt
 
-    def wait_for(self, *descriptors: int, on_poll: Callable[[], float] = lambda: math.inf) -> bool:
-        """Waits until one is readable. False once the child has exited. `on_poll` is as above."""
+    def wait_for(self, *descriptors: int) -> bool:
+        """Waits until one is readable. False once the child has exited."""
         poller = select.poll()
         for one in *descriptors, self._pipe:
             poller.register(one, select.POLLIN)
         while self._child.poll() is None:
-            ready = dict(poller.poll(min(IDLE_POLL_S, on_poll()) * 1000))
+            ready = dict(poller.poll(IDLE_POLL_S * 1000))
             if self._pipe in ready:
                 self._read_reports(0)
             if ready.keys() & descriptors:

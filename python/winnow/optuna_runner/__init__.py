@@ -21,7 +21,7 @@ at `optimize`. Optuna is imported only when the script imports it.
 | local, server, workers | Delegated trials |
 | driver_trials, supervisor | Trials in the driver |
 | threads, thread_context, syscalls | Those of `n_jobs` |
-| conflicts, shared_variables, code_positions, process_state | Whether they may overlap |
+| conflicts | Whether they may overlap |
 | objective, pruning, storages, agent | Any trial |
-| separate, history, replay, scratch_variables | Trials outside the driver |
+| separate, history, replay | Trials outside the driver |
 """

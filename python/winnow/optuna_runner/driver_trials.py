@@ -31,11 +31,11 @@ Entries = Generator[dict[str, Any], None, None]
 class DriverTrials:
     """What the trials of one sweep share. `seen` has the indexes of those that have a result, and
     `origin` is the monotonic time at which the call of optimize began. `before_result` gets the
-    index and call of a trial that the study is about to be told of."""
+    index of a trial that the study is about to be told of."""
 
     def __init__(self, driver: Driver, study: Any, arguments: dict[str, Any], job: dict[str, Any],
                  files: SweepDirectory, writer: StudyWriter, seen: set[int], origin: float,
-                 before_result: Callable[[int, objective.Call], None]) -> None:
+                 before_result: Callable[[int], None]) -> None:
         self.driver = driver
         self.study = study
         self.arguments = arguments
@@ -154,7 +154,7 @@ class DriverTrial:
         has reached the objective's thread, and may be the cause of an exception."""
         if not self.is_told:
             self._check_result(got_signal)
-            self._shared.before_result(self.index, self._call)
+            self._shared.before_result(self.index)
         result, ended = self._call.finish()
         result.update(details, warnings={"appended": self._appends.finish()},
                       reran_subprocesses=self._reran_subprocesses)

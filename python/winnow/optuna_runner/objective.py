@@ -270,9 +270,7 @@ class Call:
         self._trial = self._connected.trial
         self._outcome: dict[str, Any] = {"message": ""}
         self._values = self._state = None
-        self.has_ended = self.is_told = False
-        self.number: int = self._trial.number
-        self.thread: int | None = None  # Once the objective has been called.
+        self.is_told = False
         if str(self._trial.number) != agent.environment()["WINNOW_TRIAL"]:
             agent.log("tag", sweep_file.NUMBER_TAG, str(self._trial.number))
 
@@ -285,7 +283,7 @@ class Call:
         return self._values is not None
 
     def _evaluate(self) -> None:
-        pid, self.thread = os.getpid(), threading.get_ident()
+        pid = os.getpid()
         try:
             self._values = self._arguments["func"](self._trial)
         except optuna.TrialPruned as pruned:
@@ -299,8 +297,6 @@ class Call:
                 raise
             self._state = TrialState.FAIL
             self._outcome = _failure(error, self._arguments["catch"], self._codec)
-        finally:
-            self.has_ended = True
 
     def run(self, reads: ReadObserver, on_return: Callable[[], None] = lambda: None) -> None:
         self._study._thread_local.cached_all_trials = None

@@ -29,7 +29,7 @@ from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
 from winnow.optuna_runner import (codec, objective, seeds, server, sweep_file, syscalls,
                                   termination, variables)
 from winnow.optuna_runner.attempts import Appends
-from winnow.optuna_runner.conflicts import ALTERNATIVES, Conflicts, readable
+from winnow.optuna_runner.conflicts import Conflicts, readable
 from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
@@ -208,7 +208,7 @@ class OptimizeCall:
             return
         aborted = {index: self._codec.pack_trial(one)
                    for index, one in sweep.writer.running().items()}
-        self._call.note_interrupt({**self._state(), "aborted": aborted}, self._in_use)
+        self._call.note_interrupt({**self._state(), "aborted": aborted}, set)
         self._driver.on_abandon = sweep.writer.fail_running
         if self._is_in_memory:
             sweep.writer.fail_running()
@@ -261,27 +261,24 @@ class OptimizeCall:
                 self._choose_place()
                 continues = self._run_sweep(self._open_sweep(self._create_sweep()))
 
-    def _state(self) -> dict[str, Any]:
+    def _state(self, ending: int | None = None) -> dict[str, Any]:
         error = self.error and (self._codec.pack(self.error), str(self.error.__cause__ or ""))
         return {
             "count": self._count, "stop": self._study._stop_flag, "error": error,
             "deferred": list(map(self._codec.pack_trial, self._deferred)),
+            "in_use": self._conflicts.in_use(ending) if self._conflicts else [],
             "generators": seeds.get_state() if self._keeps_generators else None}
 
-    def _in_use(self, ending: objective.Call | None = None) -> set[str]:
-        return self._conflicts.in_use(ending) if self._conflicts else set()
-
-    def _prepare_snapshot(self, files: SweepDirectory, index: int, call: objective.Call) -> None:
+    def _prepare_snapshot(self, files: SweepDirectory, index: int) -> None:
         """Callbacks would change the variables again."""
         if not self._callbacks:
             attrs = self._codec.pack_study(self._study) if self._is_in_memory else self._attrs
             self._call.prepare(f"{files.name}/{index}",
-                               {**self._state(), "attrs": attrs != self._attrs and attrs},
-                               functools.partial(self._in_use, call))
+                               {**self._state(index), "attrs": attrs != self._attrs and attrs}, set)
 
     def _save(self, is_last: bool) -> None:
         with uninterrupted() if is_last else contextlib.nullcontext():
-            self._call.save(self._state(), is_last, self._in_use)
+            self._call.save(self._state(), is_last, set)
         self._quickly_saved = None if is_last else self._count
 
     @contextlib.contextmanager
@@ -337,6 +334,9 @@ class OptimizeCall:
             if sweep is not None and not sweep.writer.has(index):
                 sweep.writer.write(index, self._codec.unpack_trial(packed))
         self._deferred = list(map(self._codec.unpack_trial, progress.get("deferred", [])))
+        if progress.get("in_use") and self._driver.is_exact:
+            notify(f"{readable(progress['in_use'])} may have some entries twice, because trials "
+                   "that run again were using them when they were saved")
         self._study._stop_flag |= progress.get("stop", False)
         if attrs := progress.get("attrs"):
             self._restore_attrs(attrs)
@@ -475,8 +475,9 @@ class OptimizeCall:
 
     def _explain_conflicts(self, names: list[str]) -> None:
         self._driver.warn_once(f"conflicts {readable(names)}", (
-            f"trials change {readable(names)} while they work, so they run one at a time despite "
-            f"n_jobs. {ALTERNATIVES}"))
+            f"trials change {readable(names)}, so they run one at a time despite n_jobs. --slots N "
+            "runs them concurrently, in processes with their own variables. --threads does so as "
+            "under Optuna, where they can get each other's results"))
 
     def _note_conflicts(self, names: list[str]) -> None:
         self._record["conflicts"] = names
@@ -488,7 +489,7 @@ class OptimizeCall:
     def _in_threads(self, local: DriverTrials, listener: socket.socket,
                     process: SweepDriver) -> Entries:
         self._conflicts = self._conflicts or Conflicts(
-            self._study, self._arguments["func"], self._call, self._driver.warn_once,
+            self._call, self._driver.warn_once,
             None if self._options.forces_threads else self._note_conflicts)
         call_back = functools.partial(self._call_back_in_thread, local.files)
         return in_threads(local, listener, process, self._conflicts,

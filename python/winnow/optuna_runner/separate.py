@@ -17,7 +17,6 @@ from winnow.optuna_runner.attempts import Appends, reusing_directories
 from winnow.optuna_runner.codec import Codec, encode_result
 from winnow.optuna_runner.history import History
 from winnow.optuna_runner.reruns import is_rerun
-from winnow.optuna_runner.scratch_variables import ScratchVariables
 from winnow.optuna_runner.script import user_traceback
 from winnow.optuna_runner.script_files import FileUses, OpenFiles, installed_files
 from winnow.optuna_runner.state import SweepDirectory, read_pickle
@@ -36,7 +35,6 @@ class SeparateTrials:
         self._job = job
         self._files = files
         self._digests = digests
-        self._scratch = ScratchVariables(arguments["func"], arguments["callbacks"] or ())
         self._script_files = installed_files()
         self._snapshot = job["calls"][-1]["study"]
         codec = self._codec = Codec(arguments["func"])
@@ -51,7 +49,7 @@ class SeparateTrials:
         is_due = self._count & (self._count - 1) == 0  # Hashing can take longer than a trial.
         after = (variables.digests(variables.variables(self._arguments["func"])) if is_due
                  else self._digests)
-        return {**self._scratch.warnings(variables.differences(self._digests, after)),
+        return {"outputs": variables.differences(self._digests, after),
                 "history": ["study.trials"] if self._history.is_incomplete else [],
                 "writes": self._script_files.lost_writes()}
 

@@ -22,7 +22,7 @@ from typing import Any
 from winnow._sweep_driver import SweepDriver
 from winnow.optuna_runner import agent, server, termination
 from winnow.optuna_runner.attempts import kill_subprocesses
-from winnow.optuna_runner.conflicts import Conflicts, TrialProfile
+from winnow.optuna_runner.conflicts import Conflicts
 from winnow.optuna_runner.driver_trials import DriverTrial, DriverTrials, Entries, on_interrupt
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.separate import FILES_MAX
@@ -44,18 +44,17 @@ def thread_count(n_jobs: int) -> int:
 
 class _ThreadTrial(DriverTrial):
     future: concurrent.futures.Future[None]
-    profile: TrialProfile
 
     def __init__(self, shared: DriverTrials, delegate: server.DelegatedTrial) -> None:
         super().__init__(shared, delegate)
         self.context = ThreadContext(delegate)
-        self.was_stopped = False
+        self.was_stopped = self.has_overlapped = False
         self._thread: int | None = None
         self._lock = threading.Lock()
 
-    def begin_among(self, conflicts: Conflicts) -> None:
-        self.begin(is_alone=conflicts.is_taking_turns)
-        self.profile = conflicts.begin(self._call)
+    @property
+    def has_failed(self) -> bool:
+        return self._call.has_raised
 
     @contextlib.contextmanager
     def _stoppable(self) -> Iterator[None]:
@@ -132,11 +131,14 @@ class _Threads:
     def _start(self, trial: _ThreadTrial) -> Entries:
         with trial.context.entered(), trial.unless_stopped():
             if (status := trial.skip()) is None:
-                trial.begin_among(self._conflicts)
+                trial.begin(is_alone=not self._conflicts.allows_overlap)
+                self._conflicts.running.add(trial.index)
                 trial.future = self._pool.submit(trial.run_in_thread, self._call_back,
                                                  self._handle_signals)
                 trial.future.add_done_callback(self._wake)
                 self._running.append(trial)
+                for one in self._running:
+                    one.has_overlapped |= len(self._running) > 1
                 return
             trial.delegate.send_status(status)
         trial.close()
@@ -151,18 +153,17 @@ class _Threads:
             trial.future.result()
             self._shared.files.add_checked_files(trial.context.uses.written)
             read_back = sorted(trial.context.uses.read_back)[:FILES_MAX]
-            status = trial.finish(read_back=read_back if trial.profile.has_overlapped else [])
+            status = trial.finish(read_back=read_back if trial.has_overlapped else [])
             trial.context.close()  # The log may lack an unfinished line.
             trial.delegate.send_status(status)
         self._running.remove(trial)
-        # Otherwise it runs again, so no snapshot may have its changes.
-        if trial.entry["result"] or not self._is_interrupted:
-            self._conflicts.running.remove(trial.profile)
+        if trial.entry["result"] or not self._is_interrupted:  # Otherwise it runs again.
+            self._conflicts.running.remove(trial.index)
         trial.close()
         agent.flush_output()
         if trial.entry["result"]:
             yield trial.entry
-            self._conflicts.assess(trial.profile)
+            self._conflicts.assess(trial.has_overlapped, trial.has_failed)
 
     def _lacks_earlier_trial(self) -> bool:
         """One that is overtaken must run even after a timeout, since numbers have no gaps."""
@@ -188,18 +189,11 @@ class _Threads:
             else:
                 yield from self._start(_ThreadTrial(self._shared, delegate))
 
-    def _sample(self) -> float:
-        seconds = self._conflicts.sample()
-        if self._queued and self._conflicts.allows_overlap and not self._sweep.interrupted:
-            self._wake()
-        return seconds
-
     def _wait(self) -> bool:
         """False once the sweep has ended."""
         connections = [one.delegate.connection for one in self._running if not one.was_stopped]
         is_running = self._sweep.wait_for(
-            *(one.fileno() for one in (self._listener, self._alarm, *connections)),
-            on_poll=self._sample)
+            *(one.fileno() for one in (self._listener, self._alarm, *connections)))
         if wait([self._alarm], 0):
             self._alarm.recv(1)
         return is_running
@@ -232,11 +226,6 @@ class _Threads:
             if trial.future.done():
                 yield from self._finish(trial)
 
-    def _can_resume(self) -> bool:
-        """If the script ended now. Otherwise the running trials may soon make that possible."""
-        return not self._running or (
-            self._conflicts.is_saved and not any(one.is_told for one in self._running))
-
     def entries(self) -> Entries:
         while self._wait():
             while self._waiting:
@@ -248,7 +237,7 @@ class _Threads:
             self._check_stops()
             if not termination.is_requested():
                 yield from self._start_queued()
-            elif self._can_resume():
+            elif not any(one.is_told for one in self._running):  # Callbacks cannot run again.
                 return
         yield from self._finish_callbacks()
 
@@ -274,8 +263,7 @@ class _Threads:
         for trial in self._running:
             if trial.future.done():
                 trial.close()
-        self._conflicts.running &= {one.profile for one in self._running if not one.future.done()}
-        self._conflicts.warn_of_races()
+        self._conflicts.running.clear()
         self._pool.shutdown(wait=not self._running)
         self._alarm.close()
         self._waker.close()

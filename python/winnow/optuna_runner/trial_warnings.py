@@ -34,8 +34,6 @@ _TEXTS = {
                "not see that. If it needs those changes, use --new {for_driver} with an empty "
                "study, or return numbers with trial.set_user_attr and models in a file for each "
                "trial",
-    "scratch": "trials such as {1} set {0} only in their own processes. Before a final fit, set "
-               "the best parameters again, and any constants that the objective sets",
     "overwritten": "trial {1} has overwritten {0}; put trial.number in file names, or pass "
                    "--slots 1",
     "shared": "the objective writes and reads back {}, so trial {} and others that run at the "
@@ -74,7 +72,8 @@ class TrialWarnings:
                      reference: str) -> None:
         warn_once = self._driver.warn_once
         for kind, names in result.get("warnings", {}).items():
-            self.warn(kind, names, reference)
+            # 0.6.0 stored some of these variables as "scratch".
+            self.warn("outputs" if kind == "scratch" else kind, names, reference)
         if result.get("reran_subprocesses"):
             notify(f"trial {reference} was interrupted and ran again; if its subprocesses append "
                    "to files, those also have the entries of the interrupted attempt")

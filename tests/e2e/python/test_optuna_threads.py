@@ -20,23 +20,24 @@ def variables_are_shared_and_come_back(lab):
         import pickle, threading
         lock = threading.Lock()
         class Objective:
-            def __init__(self): self.best, self.started = None, []
+            def __init__(self): self.squares, self.started = {}, []
             def __call__(self, trial):
                 os.mkdir(f"started-{trial.number}")
-                wait_until(lambda: os.path.exists("started-2"))
+                if trial.number > 1: wait_until(lambda: os.path.exists("started-4"))
                 if trial.number == 4: interrupt("once")
                 note(f"trial-{trial.number}", trial.study is study)
                 time.sleep(0.1)
                 with lock:
                     self.started.append(trial.number)
-                    self.best = min(self.best or (9,), (abs(trial.number - 2), trial.number))
+                    self.squares[trial.number] = trial.number ** 2
                 if trial.number == 4: raise ValueError
                 return trial.suggest_float("x", 0, 1)
         def record(study, trial):
             handled.append((trial.number, b"winnow." in pickle.dumps(study.sampler)))
         study, objective, handled = optuna.create_study(), Objective(), []
         study.optimize(objective, n_trials=12, n_jobs=3, callbacks=[record], catch=ValueError)
-        print(objective.best, sorted(objective.started), sorted(handled), states(study))
+        print(sorted(objective.squares.items()), sorted(objective.started), sorted(handled),
+              states(study))
     """, interruptions=1)
 
 
@@ -60,65 +61,48 @@ def each_trial_has_its_log_and_environment(lab):
         optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
         assert "WINNOW_TRIAL" not in os.environ
     """)
-    equal(sorted(tune(lab)[1].splitlines()), ["0 0 0", "1 1 1"])
+    equal(sorted(tune(lab, "--threads")[1].splitlines()), ["0 0 0", "1 1 1"])
     equal([lab.winnow("logs", f"last/{one}").out for one in "01"], ["0 0 0\n", "1 1 1\n"])
     equal([(row["metrics"]["own"], row["value"] == row["params"]["x"])
            for row in lab.json("trials", "last", "--all-metrics")], [(0, True), (1, True)])
 
 
-def a_kill_keeps_caches_and_results(lab):
-    check_exact(lab, """
-        data, results = None, []
-        class Tuner:
-            def objective(self, trial):
-                global data
-                if data is None:
-                    data = [1, 2]
-                os.mkdir(f"trial-{trial.number}")
-                if trial.number == 3: wait_until(lambda: os.path.exists("trial-6"))
-                if trial.number == 5: interrupt("kill", 9)
-                time.sleep(0.2)
-                results.append(trial.number * data[1])
-                self.best = max(results)
-                return trial.number
-        study, tuner, handled = optuna.create_study(), Tuner(), []
-        study.optimize(tuner.objective, n_trials=7, n_jobs=2,
-                       callbacks=[lambda _, trial: handled.append(trial.value)])
-        print(sorted(handled), sorted(results), tuner.best, states(study))
-    """, interruptions=1)
-
-
-def early_changes_resume_in_sequence(lab):
-    check_exact(lab, """
-        started = []
-        def objective(trial):
-            started.append(trial.number)
-            time.sleep(0.3)
-            if trial.number == 8: interrupt("kill", 9)
-            return 0
-        optuna.create_study().optimize(objective, n_trials=10, n_jobs=2)
-        print(sorted(started))
-    """, interruptions=1)
-
-
-def forced_threads_stop_after_a_kill(lab):
+def results_overlap_and_survive_a_kill(lab):
     write(lab, """
+        results, started = {}, []
         def objective(trial):
-            global rate
-            rate = trial.number
+            results[trial.number] = {"losses": []}
+            started.append(trial.number)
             note(f"trial-{trial.number}", 1)
-            time.sleep(0.3)
-            if trial.number == 1: interrupt("once")
-            if trial.number == 2: wait_until(lambda: os.path.exists("trial-5"))
+            if trial.number == 2: wait_until(lambda: os.path.exists("trial-3"))
+            if trial.number == 3 and not os.path.exists("../kill"): time.sleep(600)
             if trial.number == 4: interrupt("kill", 9)
-            return rate
+            results[trial.number]["losses"] += [1, 2]
+            return 0
+        optuna.create_study().optimize(objective, n_trials=5, n_jobs=2)
+        print(sorted(started), [one["losses"] for one in results.values()] == [[1, 2]] * 5)
+    """)
+    assert "one at a time" not in tune(lab, status=-9)[2]
+    _, output, errors = tune(lab)
+    equal(output, "[0, 1, 2, 3, 3, 4] True\n")
+    equal(errors.count("'results', 'started' may have some entries twice"), 1, errors)
+
+
+def replaced_values_take_turns_unless_forced(lab):
+    write(lab, """
+        scores, model = [], {}
+        def objective(trial):
+            scores.extend([1, 2])
+            model.update({"rate": trial.number, trial.number: 0})
+            note(f"trial-{trial.number}", 1)
+            if trial.number == 2: interrupt("once")
+            if trial.number == 4: wait_until(lambda: os.path.exists("trial-5"))
+            return 0
         optuna.create_study().optimize(objective, n_trials=6, n_jobs=2)
     """)
-    assert "one at a time despite n_jobs" in tune(lab, status=130)[2]
+    assert "'model', 'scores', so they run one at a time" in tune(lab, status=130)[2]
     lab.fails("optuna", "--threads", "--slots=2", PYTHON, "work/tune.py", says="--threads")
-    assert "sets and then reads 'rate'" in tune(lab, "--threads", status=-9)[2]
-    check_stop(lab, "'rate")
-    tune(lab, "--threads", "--study-only")
+    tune(lab, "--threads")
     equal(states(lab), ["finished"] * 6)
 
 
@@ -154,7 +138,7 @@ def interrupted_subprocesses_run_again(lab):
         study.optimize(objective, n_trials=3, n_jobs=2, callbacks=[lambda *_: None])
         print([trial.value for trial in study.trials])
     """)
-    assert "waiting for" not in tune(lab, status=130)[2]
+    assert "waiting for" not in tune(lab, "--threads", status=130)[2]
     wait_for("the end of the subprocesses", lambda: not any(
         os.path.exists(f"/proc/{pid}/cwd") for pid in lab.lines("work/children")))
     equal(tune(lab)[1], "[7.0, 7.0, 7.0]\n")
@@ -171,48 +155,28 @@ def a_crash_fails_the_running_trials(lab):
         study.optimize(objective, n_trials=4, n_jobs=2, catch=Exception)
         print(*states(study))
     """)
-    equal(tune(lab)[1], "FAIL COMPLETE FAIL COMPLETE\n")
+    equal(tune(lab, "--threads")[1], "FAIL COMPLETE FAIL COMPLETE\n")
     equal(states(lab), ["failed", "finished"] * 2)
 
 
-def races_are_named(lab):
+def late_changes_and_shared_files_are_named(lab):
     write(lab, """
-        import operator
-        settings, best = {"rate": 0}, None
+        settings = {"rate": 0}
         def objective(trial):
-            global best
-            x = trial.suggest_float("x", 0, 1)
+            if trial.number == 0: return 0
+            settings["rate"] = trial.number
             note("started", 1)
             wait_until(lambda: len(open("started").readlines()) > 1)
-            operator.setitem(settings, "rate", x)
-            time.sleep(1)
-            best = {"x": x}
             for name in "checkpoint.pt", "best.pt":
-                with open(name, "w") as file: print(x, file=file)
+                with open(name, "w") as file: print(1, file=file)
             open("checkpoint.pt").read()
-            return x
-        optuna.create_study(sampler=optuna.samplers.RandomSampler()).optimize(
-            objective, n_trials=4, n_jobs=2)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=6, n_jobs=2)
     """)
     errors = tune(lab)[2]
-    equal([errors.count(name) for name in ("checkpoint.pt", "'best'", "best.pt")],
-          [1, 0, 0], errors)
-    assert "'settings' changed" in errors and "as under Optuna: 0, 1." in errors, errors
-
-
-def a_shared_seed_is_named(lab):
-    write(lab, """
-        import numpy, random
-        def objective(trial):
-            random.seed(1)
-            numpy.random.seed(1)
-            note("seeded", 1)
-            wait_until(lambda: len(open("seeded").readlines()) > 1)
-            return sum(time.sleep(0.05) or numpy.random.rand() for _ in range(10))
-        optuna.create_study().optimize(objective, n_trials=2, n_jobs=2)
-    """)
-    errors = tune(lab)[2]
-    equal([errors.count(name) for name in ("'numpy.random'", "'random'")], [1, 0], errors)
+    equal([errors.count(text) for text in (
+        "checkpoint.pt", "best.pt", "changed while several trials", "one at a time despite")],
+        [1, 0, 1, 1], errors)
 
 
 def callbacks_follow_in_the_same_thread(lab):
@@ -223,7 +187,7 @@ def callbacks_follow_in_the_same_thread(lab):
             return trial.number
         def record(study, trial):
             names[trial.value] = threading.current_thread().name
-            wait_until(lambda: len(names) > 1)
+            if trial.number: wait_until(lambda: len(names) > 2)
         names = {}
         optuna.create_study().optimize(objective, 4, n_jobs=2, callbacks=[record])
         print(sorted(names.items()))
@@ -308,7 +272,7 @@ def two_scripts_run_at_once(lab):
     write(lab, """
         def objective(trial):
             note(f"{sys.argv[1]}-{trial.number}", 1)
-            wait_until(lambda: os.path.exists(sys.argv[2]))
+            if trial.number: wait_until(lambda: os.path.exists(sys.argv[2]))
             return 0
         study = optuna.create_study()
         study.optimize(objective, n_trials=4, n_jobs=2)
@@ -325,10 +289,10 @@ if importlib.util.find_spec("optuna") is None:
     print("skipped: python3-optuna is not installed")
 else:
     main(variables_are_shared_and_come_back, each_trial_has_its_log_and_environment,
-         a_kill_keeps_caches_and_results, early_changes_resume_in_sequence,
-         forced_threads_stop_after_a_kill, shared_parameters_give_right_values,
-         interrupted_subprocesses_run_again, a_shared_seed_is_named,
-         a_crash_fails_the_running_trials, races_are_named, callbacks_follow_in_the_same_thread,
+         results_overlap_and_survive_a_kill, replaced_values_take_turns_unless_forced,
+         shared_parameters_give_right_values, interrupted_subprocesses_run_again,
+         a_crash_fails_the_running_trials, late_changes_and_shared_files_are_named,
+         callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
          callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once, sigterm_waits_for_callbacks,
          shares_python=True)
