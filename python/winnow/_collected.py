@@ -16,8 +16,8 @@ from collections.abc import Container, Iterator, Mapping
 from typing import Any
 
 from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
-from winnow._fingerprint import PARTS_MAX, is_users
-from winnow._inspection import guarded, user_frames
+from winnow._fingerprint import PARTS_MAX
+from winnow._inspection import guarded, is_users, user_frames
 from winnow._source import nested_code
 
 # Of a list or a tuple such as `best = [loss, model]`.

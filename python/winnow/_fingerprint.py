@@ -12,9 +12,7 @@ import functools
 import importlib.machinery
 import inspect
 import json
-import os
 import sys
-import sysconfig
 import types
 from collections.abc import Mapping, Set
 from typing import Any
@@ -22,7 +20,7 @@ from typing import Any
 from winnow._caches import cached_data
 from winnow._dependencies import Dependencies, imported_names, instructions, is_setting
 from winnow._digest import Digester, TimelessDigester, attributes, text_hash
-from winnow._inspection import guarded
+from winnow._inspection import guarded, is_users
 from winnow._names import builtin_value, encode_choice, is_storable
 from winnow._native_datasets import dataset_digests
 from winnow._run_times import TIMES_MAX, NewTime
@@ -36,7 +34,6 @@ TUPLE_PARTS_MAX = 10
 COLUMN_ROWS_MAX = 10_000
 HASH_CHARS = 8
 
-_LIBRARIES = tuple(sysconfig.get_path(name) + os.sep for name in ("stdlib", "purelib", "platlib"))
 _JUMPS = frozenset(dis.hasjrel + dis.hasjabs)
 
 # The names and ids of the collections that were empty until trials of this process filled them.
@@ -44,12 +41,6 @@ _JUMPS = frozenset(dis.hasjrel + dis.hasjabs)
 _filled: set[tuple[str, int]] = set()
 # Likewise, the names of the attributes and entries that they have added.
 _added: set[str] = set()
-
-
-def is_users(path: object) -> bool:
-    return (isinstance(path, str) and not path.startswith((*_LIBRARIES, "<frozen"))
-            and "site-packages" not in path and "dist-packages" not in path
-            and os.path.dirname(path) != os.path.dirname(__file__))
 
 
 @functools.lru_cache(maxsize=1000)

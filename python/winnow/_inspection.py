@@ -2,6 +2,7 @@
 """Inspects the user's objects and modules, on which any operation may raise."""
 from __future__ import annotations
 
+import os
 import sys
 import traceback
 import types
@@ -9,6 +10,16 @@ from collections.abc import Callable
 from typing import Any, TypeVar, cast
 
 _T = TypeVar("_T")
+_NOT_USERS = os.path.dirname(os.__file__) + os.sep, os.path.dirname(__file__) + os.sep, "<frozen"
+
+
+def is_installed(path: str) -> bool:
+    return "site-packages" in path or "dist-packages" in path
+
+
+def is_users(path: object) -> bool:
+    """Whether code in that file is the user's, rather than Python's, a library's or winnow's."""
+    return isinstance(path, str) and not path.startswith(_NOT_USERS) and not is_installed(path)
 
 
 def guarded(inspect: Callable[..., _T], *args: Any, default: Any) -> _T:

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Observes which data files an objective reads.
 
-Python reports its own reads. For those of native code and subprocesses, inotify watches the files
-that the objective's strings and commands name.
+`ReadObserver` collects them. Python's own reads reach it through `report`, as audit events. For
+those of native code and subprocesses, inotify watches the files that the objective's strings and
+commands name. Counting all such files instead would take outputs for changed data.
 """
 from __future__ import annotations
 
@@ -19,6 +20,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from winnow._data_files import BLOCK_BYTES, FILES_MAX, file_time, modified_time
+from winnow._inspection import is_installed
 
 # After this many opens of a trial, they are sampled.
 OPENED_MAX = 2000
@@ -34,8 +36,8 @@ MODULE_ENDINGS = ".py", ".pyc"
 
 _SYSTEM = ("/etc/", "/proc/", "/sys/", "/usr/lib/", "/usr/share/",
            os.path.dirname(os.__file__) + os.sep)
-_EVENTS = {"open", "os.listdir", "os.scandir", "os.system", "subprocess.Popen", "glob.glob",
-           "pathlib.Path.glob"}
+_LISTINGS = {"os.listdir", "os.scandir"}
+_EVENTS = {"open", "os.system", "subprocess.Popen", "glob.glob", "pathlib.Path.glob", *_LISTINGS}
 _WORD = r"[\w./+-]+"
 _WORDS_IN_SCRIPTS = {".sh": _WORD, ".py": f"""["']({_WORD})["']"""}
 _IN_OPEN_ONCE = 0x80000020  # IN_OPEN | IN_ONESHOT
@@ -69,7 +71,7 @@ class _OpenWatch:
 def _add_path(paths: set[str], name: Any) -> None:
     if len(paths) < 2 * OPENED_MAX:
         with contextlib.suppress(OSError, TypeError):  # It may be a descriptor.
-            if "-packages/" not in (path := os.path.abspath(os.fsdecode(name))):
+            if not is_installed(path := os.path.abspath(os.fsdecode(name))):
                 paths.add(path)
 
 
@@ -83,18 +85,33 @@ class _Uses:
         self._opened: set[str] = set()
         self._count = 0
         self._pid = os.getpid()
-        self.listed: set[str] = set()
-        self.globs: set[str] = set()  # Their last parts.
+        self._listed: set[str] = set()
+        self._globs: set[str] = set()  # Their last parts.
 
-    def add_opened(self, name: Any) -> None:
-        self._count += 1
-        if len(self._opened) < OPENED_MAX or self._count % OPENED_STRIDE == 0:
-            _add_path(self._opened, name)
+    def add_event(self, event: str, args: tuple[Any, ...]) -> None:
+        if event == "open":
+            self._count += 1
+            if len(self._opened) < OPENED_MAX or self._count % OPENED_STRIDE == 0:
+                _add_path(self._opened, args[0])
+        elif event in _LISTINGS:
+            _add_path(self._listed, args[0] or ".")
+        elif event.endswith(".glob"):
+            self._add_glob(args[0] if event == "glob.glob" else args[1])
+        else:
+            command, directory = args[1:3] if event == "subprocess.Popen" else (args[0], None)
+            with contextlib.suppress(OSError, TypeError):  # The call itself reports those.
+                self.add_named(list(_command_paths(command, os.fsdecode(directory or "."))))
+
+    def _add_glob(self, pattern: Any) -> None:
+        """A group has no wildcard but `*`."""
+        name = re.sub(r"\[.+?\]|\?", "*", os.path.basename(os.fsdecode(pattern)))
+        if "*" in name and len(self._globs) < FILES_MAX:
+            self._globs.add(name)
 
     def _may_be_input(self, path: str) -> bool:
         """Programs outside the directory belong to the environment."""
         modified = modified_time(path)
-        return modified is not None and modified < self._since and "-packages/" not in path and (
+        return modified is not None and modified < self._since and not is_installed(path) and (
             path.startswith(self._directory + os.sep) or not os.access(path, os.X_OK))
 
     def add_named(self, names: Iterable[str]) -> None:
@@ -106,59 +123,29 @@ class _Uses:
         paths = {path for path in self._opened.copy() if not path.endswith(MODULE_ENDINGS)}
         paths.update(filter(self._may_be_input, self._watch.close()))
         names = _data_names(paths, self._directory)
-        groups = _groups(names, set(_data_names(self.listed, self._directory)), self.globs)
+        groups = _groups(names, set(_data_names(self._listed, self._directory)), self._globs)
         return groups[:FILES_MAX] + names[:FILES_MAX]
 
 
-class _Reads:
-    """Passes the files that this process reads to its watchers."""
-
-    def __init__(self) -> None:
-        self.watchers: list[_Uses] = []
-        self.is_observed = False  # Something calls the `note` methods.
-
-    def note(self, name: Any) -> None:
-        for uses in self.watchers.copy():
-            uses.add_opened(name)
-
-    def note_listing(self, directory: Any) -> None:
-        for uses in self.watchers.copy():
-            _add_path(uses.listed, directory or ".")
-
-    def note_glob(self, pattern: Any) -> None:
-        """A group has no wildcard but `*`."""
-        name = re.sub(r"\[.+?\]|\?", "*", os.path.basename(os.fsdecode(pattern)))
-        for uses in self.watchers.copy():
-            if "*" in name and len(uses.globs) < FILES_MAX:
-                uses.globs.add(name)
-
-    def note_command(self, command: Any, directory: Any = None) -> None:
-        for uses in self.watchers.copy():
-            with contextlib.suppress(OSError, TypeError):  # The call itself reports those.
-                uses.add_named(list(_command_paths(command, os.fsdecode(directory or "."))))
-
-    def observe(self) -> None:
-        """An audit hook cannot be removed, so there is one for the process."""
-        def hook(event: str, args: Any) -> None:
-            if event not in _EVENTS:
-                return
-            if event == "open" and not args[2] & os.O_ACCMODE:
-                self.note(args[0])
-            elif event == "subprocess.Popen":
-                self.note_command(args[1], args[2])
-            elif event == "os.system":
-                self.note_command(args[0])
-            elif event.endswith(".glob"):
-                self.note_glob(args[0] if event == "glob.glob" else args[1])
-            elif event != "open" and "importlib" not in sys._getframe(1).f_code.co_filename:
-                self.note_listing(args[0])
-
-        if not self.is_observed:
-            self.is_observed = True
-            sys.addaudithook(hook)
+_running: list[_Uses] = []
+_is_reported = False
 
 
-READS = _Reads()
+def report(event: str, args: tuple[Any, ...]) -> None:
+    """Takes Python's audit events. It ignores writes, and the listings of imports."""
+    if event not in _EVENTS or (event == "open" and args[2] & os.O_ACCMODE) or (
+            event in _LISTINGS and "importlib" in sys._getframe(1).f_code.co_filename):
+        return
+    for uses in _running.copy():
+        uses.add_event(event, args)
+
+
+def start_reports(install: Callable[[], None] = lambda: sys.addaudithook(report)) -> None:
+    """`install` arranges the calls of `report`. That cannot be undone, so it happens once."""
+    global _is_reported
+    if not _is_reported:
+        _is_reported = True
+        install()
 
 
 def may_be_data(path: str, relative: str) -> bool:
@@ -237,10 +224,10 @@ class ReadObserver:
         found: list[str] = []
         uses = _Uses(self._should_watch)
         uses.add_named(self._named)
-        READS.observe()
-        READS.watchers.append(uses)
+        start_reports()
+        _running.append(uses)
         try:
             yield found
         finally:
-            READS.watchers.remove(uses)
+            _running.remove(uses)
             found += uses.close()

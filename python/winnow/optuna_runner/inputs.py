@@ -15,6 +15,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from winnow._data_files import modified_time
+from winnow._inspection import is_installed
 from winnow._reads import MODULE_ENDINGS, may_be_data
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles
@@ -73,7 +74,7 @@ class LoadedFiles:
         name = self.relative(path)
         if name in self.texts and self.texts[name] != _text_version(name, read_text(path) or ""):
             self.unstable.add(name)
-        if name in seen or "-packages/" in name or _is_private(name) or not may_be_data(
+        if name in seen or is_installed(name) or _is_private(name) or not may_be_data(
                 os.path.abspath(os.fsdecode(path)), name):
             return
         seen.add(name)

@@ -12,29 +12,28 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from winnow._reads import READS
+from winnow._reads import report, start_reports
 from winnow._wrapping import wrap_function
 from winnow.optuna_runner.script_files import OpenFiles
 
 
 def _on_open(file: Any, _is_new: bool) -> None:
     if not file.writable():
-        READS.note(file.name)
+        report("open", (file.name, None, os.O_RDONLY))
 
 
 def _open_descriptor(original: Any, path: Any, flags: int, *args: Any, **kwargs: Any) -> Any:
-    if not flags & os.O_ACCMODE:
-        READS.note(path)
+    report("open", (path, None, flags))
     return original(path, flags, *args, **kwargs)
 
 
 def _list_directory(original: Any, path: Any = None) -> Any:
-    READS.note_listing(path)
+    report("os.listdir", (path,))
     return original(path)
 
 
 def _system(original: Any, command: Any) -> Any:
-    READS.note_command(command)
+    report("os.system", (command,))
     return original(command)
 
 
@@ -48,18 +47,22 @@ def _call_before(owner: Any, name: str, note: Callable[..., None]) -> None:
     setattr(owner, name, noting)
 
 
-def observe_reads(files: OpenFiles) -> None:
-    files.observers["reads"], READS.is_observed = _on_open, True
+def _install(files: OpenFiles) -> None:
+    files.observers["reads"] = _on_open
     for name, function in (("open", _open_descriptor), ("system", _system),
                            ("listdir", _list_directory), ("scandir", _list_directory)):
         wrap_function(os, name, function)
-    _call_before(subprocess.Popen, "__init__",
-                 lambda self, args, *_, cwd=None, **__: READS.note_command(args, cwd))
-    _call_before(glob, "iglob", lambda pathname, **_: READS.note_glob(pathname))
-    _call_before(pathlib.Path, "glob", lambda self, pattern, **_: READS.note_glob(pattern))
+    _call_before(subprocess.Popen, "__init__", lambda self, args, *_, cwd=None, **__: report(
+        "subprocess.Popen", (None, args, cwd)))
+    _call_before(glob, "iglob", lambda pathname, **_: report("glob.glob", (pathname,)))
+    _call_before(pathlib.Path, "glob", lambda self, pattern, **_: report("glob.glob", (pattern,)))
     # These have kept the original for pathlib, until Python 3.10 and in 3.13.
     for owner in getattr(pathlib, "_NormalAccessor", None), getattr(glob, "_StringGlobber", None):
         if owner is not None:
             wrap_function(owner, "scandir", _list_directory)
     if "bz2" in sys.modules:  # It has kept the original too.
         setattr(sys.modules["bz2"], "_builtin_open", open)
+
+
+def observe_reads(files: OpenFiles) -> None:
+    start_reports(functools.partial(_install, files))

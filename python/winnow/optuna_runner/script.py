@@ -13,6 +13,8 @@ import types
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
+from winnow._inspection import is_users
+
 QUOTED_MAX = 5
 PACKAGE_DIR = os.path.dirname(os.path.abspath(__file__))
 # The functions of optuna.study that use a storage. Trials get the driver's results.
@@ -146,14 +148,12 @@ def is_user_file(path: str | None) -> bool:
     """Whether it is the script or a module alongside it, rather than a library."""
     main = sys.modules["__main__"]
     script = getattr(main, "__file__", "")
-    if not path or "-packages" + os.sep in path or (
-            os.path.normpath(path).startswith(os.path.dirname(PACKAGE_DIR))):
+    if not path or not is_users(os.path.normpath(path)):
         return bool(path) and path == script
-    is_standard = path.startswith(os.path.dirname(os.__file__) + os.sep)
     directory = os.path.dirname(os.path.realpath(script))
     for _ in filter(None, (getattr(main, "__package__", None) or "").split(".")):
         directory = os.path.dirname(directory)
-    return path == script or (path.startswith(os.path.join(directory, "")) and not is_standard)
+    return path == script or path.startswith(os.path.join(directory, ""))
 
 
 def replace_function(optuna: Any, name: str, wrap: Callable[[Any], Any]) -> None:
