@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Makes forked workers independent of their parent's thread pools and random numbers, and ends
-the processes that they start."""
+"""Makes forked workers independent of their parent's thread pools, and ends their subprocesses."""
 from __future__ import annotations
 
 import contextlib
@@ -99,15 +98,6 @@ def before_exit() -> None:
         if (executor := getattr(sys.modules.get(name), "_executor", None)) is not None:
             # Only joblib's has terminate(), which also removes its temporary files.
             getattr(executor, "terminate", executor.shutdown)(kill_workers=True)
-
-
-def reseed(number: int) -> None:
-    """Derives the global generators from the inherited ones and a trial's number, so that a seed
-    in the parent still has an effect. Python reseeds `random` itself."""
-    if (numpy := sys.modules.get("numpy.random")) is not None:
-        numpy.seed([numpy.randint(2 ** 31), number])
-    if (torch := sys.modules.get("torch")) is not None:
-        torch.default_generator.manual_seed(hash((torch.initial_seed(), number)) % 2 ** 63)
 
 
 def _children(parents: list[int]) -> list[int]:

@@ -19,9 +19,10 @@ import traceback
 from collections.abc import Mapping, Sequence
 from typing import Any, Protocol
 
-from winnow._fork import after_fork, before_exit, before_fork, reseed, signal_trees, terminate_self
+from winnow._fork import after_fork, before_exit, before_fork, signal_trees, terminate_self
 from winnow._inspection import guarded
 from winnow._interrupts import restore_handlers
+from winnow._preload.generators import reseed_worker
 from winnow._program import WinnowError
 from winnow._reads import ReadObserver
 from winnow._space import Param
@@ -210,7 +211,7 @@ def _work(task: Task, pipe: multiprocessing.connection.Connection, parent: int,
     os.environ.update(environment)
     restore_handlers()
     after_fork()
-    reseed(first)
+    reseed_worker(first)
     threading.Thread(target=_exit_with, args=(parent,), daemon=True).start()
     with contextlib.suppress(KeyboardInterrupt, EOFError, ConnectionError):
         while (point := pipe.recv()) is not None:

@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Finds the random generators that imports leave unseeded, so that each trial can reseed them."""
+"""The global random generators, and those that imports leave unseeded, which each trial reseeds.
+
+The rest of the package uses them too. They are here because the launcher can import nothing else.
+"""
 from __future__ import annotations
 
 import contextlib
@@ -7,22 +10,53 @@ import gc
 import os
 import random
 import sys
-from collections.abc import Iterator
-from typing import Any
-
-from . import state
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
 
 TYPED_SEED_MAX = 2 ** 32  # PyTorch draws 64 bits by itself
 
 
-def is_seeded(kind: state.Kind) -> bool:
-    """For the global generator of NumPy or PyTorch."""
+class GlobalGenerator(NamedTuple):
+    """The functions get the imported module. A state can be compared and pickled."""
+    module: str
+    get_state: Callable[[Any], Any]
+    set_state: Callable[[Any, Any], object]
+    seed: Callable[[Any, int], object] = lambda module, seed: module.seed(seed)
+    draw: Callable[[Any], object] = lambda module: module.random()
+
+
+def _numpy_state(numpy: Any) -> Any:
+    state = numpy.get_state()  # It is a dict if the script has replaced the bit generator.
+    return (state[0], state[1].tolist(), *state[2:]) if isinstance(state, tuple) else state
+
+
+PYTHON = GlobalGenerator("random", lambda module: module.getstate(),
+                         lambda module, state: module.setstate(state))
+NUMPY = GlobalGenerator("numpy.random", _numpy_state, lambda numpy, state: numpy.set_state(state))
+TORCH = GlobalGenerator(
+    "torch", lambda torch: bytes(torch.default_generator.get_state().tolist()),
+    lambda torch, state: torch.set_rng_state(torch.ByteTensor(list(bytes(state)))),
+    lambda torch, seed: torch.manual_seed(seed), lambda torch: torch.rand(1, device="cpu").item())
+GLOBAL_GENERATORS = PYTHON, NUMPY, TORCH
+
+
+def is_seeded(generator: GlobalGenerator | None) -> bool:
+    """For NumPy and PyTorch."""
     with contextlib.suppress(AttributeError):
-        if kind is state.NUMPY_RANDOM:
-            return sys.modules["numpy.random"].mtrand._rand._bit_generator._seed_seq is None
-        if kind is state.TORCH_RANDOM:
-            return bool(sys.modules["torch"].default_generator.initial_seed() < TYPED_SEED_MAX)
+        if generator is NUMPY:
+            return sys.modules[NUMPY.module].mtrand._rand._bit_generator._seed_seq is None
+        if generator is TORCH:
+            return bool(sys.modules[TORCH.module].default_generator.initial_seed() < TYPED_SEED_MAX)
     return False
+
+
+def reseed_worker(number: int) -> None:
+    """Derives the global generators from the inherited ones and a trial's number, so that a seed
+    in the parent still has an effect. Python reseeds `random` itself."""
+    if (numpy := sys.modules.get(NUMPY.module)) is not None:
+        numpy.seed([numpy.randint(2 ** 31), number])
+    if (torch := sys.modules.get(TORCH.module)) is not None:
+        torch.default_generator.manual_seed(hash((torch.initial_seed(), number)) % 2 ** 63)
 
 
 class Generators:
@@ -74,5 +108,5 @@ class Generators:
             generator.seed()
         for bits in self.of_numpy:
             bits.__init__()
-        if "torch" in sys.modules and not is_seeded(state.TORCH_RANDOM):
-            sys.modules["torch"].default_generator.seed()
+        if TORCH.module in sys.modules and not is_seeded(TORCH):
+            sys.modules[TORCH.module].default_generator.seed()

@@ -173,7 +173,8 @@ class Imports:
             self.initial.setdefault(key, step.variables.get(key[1]))
         for key, value in state.snapshot().items():
             kind, old = key[0], before[key]
-            if value == old or (old is None and kind.set is None and not is_seeded(kind)):
+            if value == old or (old is None and kind.set is None
+                                and not is_seeded(state.GENERATORS.get(kind))):
                 continue
             step.reads[key] = old
             if kind.set is not None:

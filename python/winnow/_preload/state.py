@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import logging
 import os
-import random
 import signal
 import sys
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
+from .generators import GLOBAL_GENERATORS
 from .plan import checksum
 
 
@@ -56,17 +56,15 @@ LOG_LEVEL = Kind("the log level", lambda level: logging.root.level <= int(level)
 START_METHOD = Kind("the start method of multiprocessing", _of_module(
     "multiprocessing", lambda module: module.get_start_method(allow_none=True), None),
     lambda _, method: sys.modules["multiprocessing"].set_start_method(method, force=True))
-RANDOM = Kind("Python's random numbers", lambda _: random.getstate())
-NUMPY_RANDOM = Kind("NumPy's random numbers", _of_module(
-    "numpy.random", lambda numpy: (numpy.get_state()[1].tobytes(), numpy.get_state()[2]), None))
-TORCH_RANDOM = Kind("PyTorch's random numbers", _of_module(
-    "torch", lambda torch: torch.default_generator.get_state().tolist(), None))
+GENERATORS = {Kind(f"{name}'s random numbers", _of_module(one.module, one.get_state, None)): one
+              for name, one in zip(("Python", "NumPy", "PyTorch"), GLOBAL_GENERATORS)}
+RANDOM = next(iter(GENERATORS))
 
 Key = tuple[Kind, Any]
 STREAMS: list[Key] = [(STREAM, "stdout"), (STREAM, "stderr")]
 # Their uses cannot be observed, so they are compared before and after an import.
 _COMPARED: list[Key] = STREAMS + [(SIGNAL, number) for number in signal.Signals] + [
-    (kind, None) for kind in (DIRECTORY, LOGGER, START_METHOD, RANDOM, NUMPY_RANDOM, TORCH_RANDOM)]
+    (kind, None) for kind in (DIRECTORY, LOGGER, START_METHOD, *GENERATORS)]
 
 
 def get(key: Key) -> object:

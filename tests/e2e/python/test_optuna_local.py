@@ -228,23 +228,20 @@ def only_the_files_of_trials_collide(lab):
               [0, count], errors)
 
 
-def scratch_variables_need_no_warning(lab):
+def forked_children_draw_their_own_numbers(lab):
     script = """
-        scratch, read_later, inner, scores = {"x": 0}, {"x": 0}, {"x": 0}, {}
-        outer, total, logged = {"inner": inner}, {"x": 0}, {"x": 0}
+        import multiprocessing
+        def draw(_): return np.random.default_rng().random()
         def objective(trial):
-            x = trial.suggest_float("x", 1, 2)
-            scratch.update(x=x)
-            read_later["x"] = outer["inner"]["x"] = scores[trial.number] = logged["x"] = x
-            total["x"] += x
-            return sum(map(len, (scratch, read_later, outer, scores, total, logged)))
-        optuna.create_study().optimize(objective, n_trials=2, callbacks=[lambda *_: print(logged)])
-        print(read_later, inner)
+            with multiprocessing.get_context("fork").Pool(2, maxtasksperchild=1) as pool:
+                trial.set_user_attr("draws", pool.map(draw, range(2), 1) + [draw(0)])
+            return 0
+        study = optuna.create_study()
+        study.optimize(objective, n_trials=2)
+        assert len({one for trial in study.trials for one in trial.user_attrs["draws"]}) == 6
     """
-    for options in (), OWN_PROCESSES:
-        errors = run(lab, script, *options).err
-        assert "objective changes 'logged', 'scores', 'total', but" in errors, errors
-        assert "set 'outer', 'read_later' only in their own processes" in errors, errors
+    for slots in 1, 2:
+        run(lab, script, slots=slots)
 
 
 def messages_do_not_join_a_progress_bar(lab):
@@ -267,5 +264,5 @@ else:
          other_processes_see_all_results, one_trial_is_stopped, killed_driver_resumes,
          workers_have_their_gpu_and_usage, stored_studies_fork_and_restore_callbacks,
          optuna_runner.pruning, optuna_runner.interrupt, each_overwritten_file_is_named,
-         only_the_files_of_trials_collide, scratch_variables_need_no_warning,
+         only_the_files_of_trials_collide, forked_children_draw_their_own_numbers,
          messages_do_not_join_a_progress_bar, shares_python=True)
