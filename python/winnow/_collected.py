@@ -18,7 +18,6 @@ from typing import Any
 from winnow._dependencies import MISSING, Dependencies, Instructions, instructions, is_subscript
 from winnow._fingerprint import PARTS_MAX
 from winnow._inspection import guarded, is_users, user_frames
-from winnow._source import nested_code
 
 # Of a list or a tuple such as `best = [loss, model]`.
 RECORD_ITEMS_MAX = 3
@@ -27,6 +26,13 @@ SHOWN_MAX = 5
 # Scripts need these only to add to a variable, or to set it again.
 _WRITING_METHODS = "append", "extend", "add", "update", "clear"
 _SCOPES = "NAME", "GLOBAL", "DEREF", "ATTR", "FAST", "CHECK", "BORROW"
+
+
+def _nested_code(code: types.CodeType) -> Iterator[types.CodeType]:
+    for one in code.co_consts:
+        if isinstance(one, types.CodeType):
+            yield one
+            yield from _nested_code(one)
 
 
 def _is_empty(value: Any) -> bool:
@@ -100,7 +106,7 @@ def _called_code(used: Dependencies) -> list[types.CodeType]:
     called = codes[:1] + [one.__code__ for name, one in used.functions.items()
                           if "." not in name or one.__name__ == "__call__"]
     for code in called:  # It grows by the methods that these name.
-        words = {word for one in (code, *nested_code(code)) for word in one.co_names}
+        words = {word for one in (code, *_nested_code(code)) for word in one.co_names}
         called += [one for one in codes if one.co_name in words and one not in called]
     return called
 
@@ -108,11 +114,11 @@ def _called_code(used: Dependencies) -> list[types.CodeType]:
 def _later_code(used: Dependencies) -> Iterator[Instructions]:
     """The rest of the callers, and their functions that the trials do not call."""
     codes = [one.__code__ for one in used.functions.values()]
-    skipped = {one for code in _called_code(used) for one in (code, *nested_code(code))}
+    skipped = {one for code in _called_code(used) for one in (code, *_nested_code(code))}
     for frame in user_frames(is_users):
         yield [one for one in dis.get_instructions(frame.f_code) if one.offset > frame.f_lasti]
         skipped.add(frame.f_code)
-        codes += nested_code(frame.f_code)
+        codes += _nested_code(frame.f_code)
     for code in set(codes) - skipped:  # Their local variables are others.
         yield [one._replace(argval=None) if "FAST" in one.opname else one
                for one in dis.get_instructions(code)]
@@ -218,7 +224,7 @@ class CollectedResults:
         """A final training may set it first."""
         setters = self._setters(name, rest := later[:len(user_frames(is_users))])
         others = {one.__name__ for one in self._used.functions.values()} | {
-            one.co_name for frame in user_frames(is_users) for one in nested_code(frame.f_code)}
+            one.co_name for frame in user_frames(is_users) for one in _nested_code(frame.f_code)}
         before: Instructions = []
         for code in rest:
             if start := _until(code, setters, others):

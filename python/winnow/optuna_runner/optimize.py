@@ -30,7 +30,7 @@ from winnow.optuna_runner import (codec, objective, seeds, server, sweep_file, s
                                   termination, variables)
 from winnow.optuna_runner.attempts import Appends
 from winnow.optuna_runner.conflicts import Conflicts, readable
-from winnow.optuna_runner.differences import UNPICKLED
+from winnow.optuna_runner.differences import REPEATED, UNPICKLED
 from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
 from winnow.optuna_runner.inputs import SweepInputs
 from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
@@ -209,7 +209,7 @@ class OptimizeCall:
             return
         aborted = {index: self._codec.pack_trial(one)
                    for index, one in sweep.writer.running().items()}
-        self._call.note_interrupt({**self._state(), "aborted": aborted}, set)
+        self._call.note_interrupt({**self._state(), "aborted": aborted})
         self._driver.on_abandon = sweep.writer.fail_running
         if self._is_in_memory:
             sweep.writer.fail_running()
@@ -275,11 +275,11 @@ class OptimizeCall:
         if not self._callbacks:
             attrs = self._codec.pack_study(self._study) if self._is_in_memory else self._attrs
             self._call.prepare(f"{files.name}/{index}",
-                               {**self._state(index), "attrs": attrs != self._attrs and attrs}, set)
+                               {**self._state(index), "attrs": attrs != self._attrs and attrs})
 
     def _save(self, is_last: bool) -> None:
         with uninterrupted() if is_last else contextlib.nullcontext():
-            self._call.save(self._state(), is_last, set)
+            self._call.save(self._state(), is_last)
         self._quickly_saved = None if is_last else self._count
 
     @contextlib.contextmanager
@@ -336,9 +336,7 @@ class OptimizeCall:
             if sweep is not None and not sweep.writer.has(index):
                 sweep.writer.write(index, self._codec.unpack_trial(packed))
         self._deferred = list(map(self._codec.unpack_trial, progress.get("deferred", [])))
-        if progress.get("in_use") and self._driver.is_exact:
-            notify(f"{readable(progress['in_use'])} may have some entries twice, because trials "
-                   "that run again were using them when they were saved")
+        self._driver.differences.add(REPEATED, progress.get("in_use", ()))
         self._study._stop_flag |= progress.get("stop", False)
         if attrs := progress.get("attrs"):
             self._restore_attrs(attrs)

@@ -27,7 +27,7 @@ from winnow.optuna_runner.ended_trials import EndedTrials
 from winnow.optuna_runner.inputs import read_text
 from winnow.optuna_runner.script import CannotResume, Refused, is_user_file, notify
 from winnow.optuna_runner.setup_attributes import named_keys, reachable_keys, recorded_attributes
-from winnow.optuna_runner.snapshot import InUse, Snapshot, read_snapshot
+from winnow.optuna_runner.snapshot import Snapshot, read_snapshot
 from winnow.optuna_runner.state import ORIGIN, all_trials
 
 if TYPE_CHECKING:
@@ -376,31 +376,31 @@ class CallRecord:
             self._run.save()
             self._driver.random_names.files.note_writes(self.stored)
 
-    def _write(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
+    def _write(self, path: str, progress: dict[str, Any], is_last: bool) -> None:
         self._driver.open_files.flush()
         self._driver.resumed_files.note_writes()
-        self.snapshot.save(path, progress, is_last, in_use)
+        self.snapshot.save(path, progress, is_last)
 
-    def prepare(self, trial: str, progress: dict[str, Any], in_use: InUse) -> None:
+    def prepare(self, trial: str, progress: dict[str, Any]) -> None:
         """Saves the variables before the trial gets its result, so that no kill can leave the one
         without the other. They must not change until the next `save`."""
         self._write(self._snapshot_path(self.stored) + _PREPARED, {**progress, "ending": trial},
-                    False, in_use)
+                    is_last=False)
         self._is_prepared = True
 
-    def save(self, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
+    def save(self, progress: dict[str, Any], is_last: bool) -> None:
         path = self._snapshot_path(self.stored)
         if self._is_prepared:
             self.snapshot.move(path + _PREPARED, path, progress)
         if is_last or not self._is_prepared:
-            self._write(path, progress, is_last, in_use)
-        self._is_prepared, self.stored["in_use"] = False, self.snapshot.names_in_use()
+            self._write(path, progress, is_last)
+        self._is_prepared = False
 
-    def note_interrupt(self, progress: dict[str, Any], in_use: InUse) -> None:
+    def note_interrupt(self, progress: dict[str, Any]) -> None:
         self.stored["interrupted"] = True
         if progress["aborted"]:
             self.snapshot.save(self._snapshot_path(self.stored) + _ABORTED, progress,
-                               is_last=True, in_use=in_use)
+                               is_last=True)
             self.stored["aborted"] = True
 
     def repeat_interrupt(self) -> None:

@@ -17,7 +17,7 @@ import os
 import pickle
 import time
 import types
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any, BinaryIO
 
 from winnow._dependencies import MISSING, Dependencies, Location
@@ -36,10 +36,6 @@ OUTLINE_ITEMS_MAX = 200
 OFFSET_BYTES = 8
 # In the index, a string stands for a changed variable that the file lacks.
 UNSAVED = "unsaved"
-IN_USE = "in use"
-
-# Returns the variables that trials without a result may have changed.
-InUse = Callable[[], set[str]]
 
 CONSTANTS = (type(None), bool, int, float, str, bytes, type, types.FunctionType, types.ModuleType)
 
@@ -203,10 +199,6 @@ class Snapshot:
         self._created_at = self._saved_at = time.monotonic()
         self.has_finished = False  # Whether the last file follows the last trial, and not Ctrl-C.
 
-    def check(self) -> None:
-        for variable in self._variables.values():
-            variable.check()
-
     def changed_names(self) -> set[str]:
         return {name for name, one in self._variables.items() if one.has_changed}
 
@@ -227,31 +219,28 @@ class Snapshot:
                 variable.check()
         return due
 
-    def _write_changed(self, file: BinaryIO, is_last: bool, in_use: InUse) -> dict[str, Any]:
+    def _write_changed(self, file: BinaryIO, is_last: bool) -> dict[str, Any]:
         due = self._check_due(is_last, size_max := self._size_max(is_last))
         saved: dict[str, Any] = {name: UNSAVED for name, one in self._variables.items()
                                  if one.has_changed}
-        pickler, busy = _Pickler(file, self._names, size_max), in_use()
+        pickler = _Pickler(file, self._names, size_max)
         for name, variable in due.items():
-            if variable.has_changed and name not in busy:
+            if variable.has_changed:
                 with variable.timed():
                     saved[name] = guarded(pickler.write_variable, variable, default=UNSAVED)
                 if saved[name] is UNSAVED:  # The memo has objects that the file lacks.
                     pickler = _Pickler(file, self._names, size_max)
-        # Threads have run on meanwhile. Without one pickle, the later ones cannot be read.
-        late = in_use() - busy
-        return {**(dict.fromkeys(saved, UNSAVED) if late else saved),
-                **dict.fromkeys(busy | late, IN_USE)}
+        return saved
 
     def _write_index(self, file: BinaryIO, progress: dict[str, Any]) -> None:
         index = pickle.dumps({**progress, "variables": self._saved})
         file.write(index + file.tell().to_bytes(OFFSET_BYTES, "big"))
 
-    def save(self, path: str, progress: dict[str, Any], is_last: bool, in_use: InUse) -> None:
+    def save(self, path: str, progress: dict[str, Any], is_last: bool) -> None:
         with open(path + ".new", "wb") as file:
             # Before any trial, a check would only put off the one after the first.
             is_due = is_last or progress["count"] or "ending" in progress
-            self._saved = self._write_changed(file, is_last, in_use) if is_due else {}
+            self._saved = self._write_changed(file, is_last) if is_due else {}
             self._write_index(file, progress)
         os.replace(file.name, path)
         self._saved_at = time.monotonic()
@@ -261,10 +250,6 @@ class Snapshot:
         with open(source, "ab") as file:
             self._write_index(file, progress)
         os.replace(source, path)
-
-    def names_in_use(self) -> list[str]:
-        """The variables that the last file lacks because threads were using them."""
-        return [name for name, entry in self._saved.items() if entry is IN_USE]
 
     def _loaded(self, path: str, saved: dict[str, Any]) -> Iterator[tuple[str, Any]]:
         """After a pickle that fails, those that share its memo cannot be read either."""

@@ -194,7 +194,7 @@ def callbacks_follow_in_the_same_thread(lab):
     """, interruptions=0)
 
 
-def a_kill_in_a_callback_stops_a_resume(lab):
+def a_kill_in_a_callback_gives_a_warning(lab):
     write(lab, """
         def record(study, trial):
             note("handled", trial.number)
@@ -292,6 +292,6 @@ else:
          shared_parameters_give_right_values, interrupted_subprocesses_run_again,
          a_crash_fails_the_running_trials, late_changes_and_shared_files_are_named,
          callbacks_follow_in_the_same_thread,
-         a_kill_in_a_callback_stops_a_resume, a_stopped_trial_leaves_the_others_alone,
+         a_kill_in_a_callback_gives_a_warning, a_stopped_trial_leaves_the_others_alone,
          callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once, sigterm_waits_for_callbacks,
          shares_python=True)
