@@ -119,7 +119,7 @@ def an_unnamed_attribute_gives_a_warning(lab):
             {end}
         """)
         messages = tune(lab, status=status)[2]
-        equal(messages.count("'study.user_attrs[start]' has changed"), warnings, messages)
+        equal(messages.count("'study.user_attrs[start]' changed"), warnings, messages)
     write(lab, """
         study = optuna.create_study()
         study.set_user_attr("start", 100)
