@@ -129,13 +129,11 @@ def names_with_the_time_are_kept_in_objects(lab):
 def no_empty_directory_is_left(lab):
     write(lab, """
         os.makedirs(f"runs/{time.time()}/plots")
-        def objective(trial):
-            interrupt("once")
-            return float(open("data").read())
-        optuna.create_study().optimize(objective, n_trials=2)
+        study = optuna.create_study(direction=open("goal").read())
+        study.optimize(lambda trial: interrupt("once") or 0, n_trials=2)
     """)
-    for data, status in ("1", 130), ("2", 2), ("1", 0):
-        lab.write("work/data", data)
+    for goal, status in ("minimize", 130), ("maximize", 2), ("minimize", 0):
+        lab.write("work/goal", goal)
         tune(lab, status=status)
         equal(len(os.listdir(lab.path("work", "runs"))), 1)
 
