@@ -11,12 +11,11 @@ import math
 import os
 import shutil
 import sys
-import time
 from typing import Any
 
 from winnow._data_files import changed_data, file_time, modified_time
 from winnow._reads import ReadObserver
-from winnow._run_times import STARTED, split_times
+from winnow._run_times import split_run_times
 from winnow.optuna_runner.backups import Backups
 from winnow.optuna_runner.generated_files import GeneratedFiles
 from winnow.optuna_runner.script import CannotResume, quoted
@@ -107,16 +106,15 @@ class ResumedFiles:
             files.links = self._later_calls[0].get("links", {}) if self._later_calls else {}
             self._opened = self._watching.enter_context(ReadObserver().opened_files())
 
-    def check_reads(self) -> None:
-        """Since that call, it must not have seen what later trials wrote."""
+    def outdated_reads(self) -> list[str]:
+        """The files that it has read since that call, but that later trials have written."""
         self._watching.close()
-        for path in self._opened if self.is_active else ():
-            modified = modified_time(path) or 0
-            if os.path.realpath(path) not in {*installed_files().copies, *self._journals} and any(
-                    call.get("start", math.inf) <= modified < call.get("end", math.inf)
-                    for call in self._later_calls):
-                raise CannotResume(f"the script reads '{path}' after a finished optimize, but "
-                                   "later trials have changed that file")
+        if not self.is_active:
+            return []
+        own = {*installed_files().copies, *self._journals}
+        return [path for path in self._opened if os.path.realpath(path) not in own and any(
+            call.get("start", math.inf) <= (modified_time(path) or 0) < call.get("end", math.inf)
+            for call in self._later_calls)]
 
     def check_generated(self, digests: dict[str, str]) -> None:
         """The script sees its own copies of these data files, but trials get the real ones."""
@@ -140,7 +138,7 @@ class ResumedFiles:
             self.generated.forget_changed()
 
     def _unchanged_inputs(self) -> set[str]:
-        """These can differ only in their time, which the rest of the run must share."""
+        """The remaining trials must find the data and the times that the earlier ones had."""
         call = self._run.record["calls"][-1]
         configs = call.get("configs", {})
         return set(map(os.path.realpath,
@@ -178,7 +176,7 @@ class ResumedFiles:
     def _remove_unused_directories(self, pid: int) -> None:
         """Those that the repeated setup has named by the time, and that have stayed empty."""
         for path in sorted(installed_files().created, reverse=True):
-            if os.getpid() == pid and split_times(path, STARTED, int(time.time()))[1]:
+            if os.getpid() == pid and split_run_times(path)[1]:
                 with contextlib.suppress(OSError):
                     os.rmdir(path)
 
