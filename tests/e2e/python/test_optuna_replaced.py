@@ -12,7 +12,7 @@ import sys
 from lab import equal, main
 
 REPLACED = """
-    builtins.open io.open glob.iglob Path.glob Popen.__init__ SourceFileLoader.path_stats
+    builtins.open glob.iglob Path.glob Popen.__init__ SourceFileLoader.path_stats
     os.listdir os.mkdir os.open os.rename os.replace os.scandir os.system
     bit_generator.randbits uuid.uuid4
     tempfile.mktemp tempfile._mkstemp_inner _RandomNameSequence.__next__
@@ -57,11 +57,11 @@ for n_jobs in 1, 2:
 
 
 def replaced(plain, found):
-    """A function with several names, such as `optuna.study.create_study`, has only its first."""
+    """A function with several names, such as `io.open`, has only its first."""
     before, names = json.loads(plain), {}
-    for name, (identity, origin) in sorted(json.loads(found).items()):
+    for name, (_, origin) in sorted(json.loads(found).items()):
         if name in before and before[name][1] != origin:
-            names.setdefault(identity, ".".join(name.split(".")[-2:]))
+            names.setdefault(before[name][0], ".".join(name.split(".")[-2:]))
     return sorted(names.values())
 
 
