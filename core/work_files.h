@@ -80,7 +80,8 @@ static inline bool artifact_is_passed_on(const char *path)
 /* The repeats of an Optuna sweep had other data than its first runs. */
 #define WARNING_CHANGED_DATA "changed_data"
 #define TAG_FILES_LINKED     "winnow.files.linked"
-#define TAG_FILES_CHANGED    "winnow.files.changed" /* set by optuna_runner/reruns.py */
+#define TAG_FILES_CHANGED                                                              \
+    "winnow.files.changed" /* set by optuna_runner/trials/reruns.py */
 /* The same, ending in a command to which a client adds its --home or --connect. */
 #define TAG_FILES_REUSABLE "winnow.files.reusable"
 #define WARNING_REUSABLE   "reusable_files"

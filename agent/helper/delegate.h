@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* delegate.h – `winnow delegate LINK COMMAND…`: a trial's process, while a process that
- * is already running does its work (python/winnow/optuna_runner/server.py).
+ * is already running does its work (python/winnow/optuna_runner/trials/server.py).
  *
  * LINK is a symbolic link to a SOCK_SEQPACKET socket. The server reads the trial's
  * environment from /proc, and sends two pipes with its output and errors, and perhaps

@@ -3,9 +3,9 @@
 from winnow._analysis import Plot
 from winnow._inside import (params, report, should_stop, suggest, suggest_categorical,
                             suggest_float, suggest_int)
-from winnow._optimize import maximize, minimize
 from winnow._program import ProgramNotFound, WinnowError
 from winnow._results import best, curves, exclude, runs, sweeps, table, trials
+from winnow._running.optimize import maximize, minimize
 from winnow._space import integers, log, uniform
 from winnow._study import Study, StudyEnded, StudyWaiting
 from winnow._trial import FinishedTrial, Trial, TrialPruned

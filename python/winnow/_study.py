@@ -394,7 +394,7 @@ class Study:
             gc_after_trial: Run the garbage collector after each trial.
             check_function: Warn if the study has results of another function.
         """
-        from winnow._optimize import Options, optimize
+        from winnow._running.optimize import Options, optimize
         optimize(self, func, Options(
             n_trials=n_trials, timeout=timeout, jobs=n_jobs, catch=catch, callbacks=callbacks or (),
             progress=show_progress_bar, collect_garbage=gc_after_trial,

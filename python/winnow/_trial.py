@@ -45,7 +45,7 @@ class Pruning:
 def _caller_polls() -> bool:
     """Finds should_prune in the callers of report(), such as the callback of a framework."""
     frame = inspect.currentframe()
-    while frame is not None and frame.f_globals.get("__name__") != "winnow._workers":
+    while frame is not None and frame.f_globals.get("__name__") != "winnow._running.workers":
         if "should_prune" in frame.f_code.co_names:
             return True
         frame = frame.f_back

@@ -8,6 +8,6 @@ import warnings
 
 def warn(message: str) -> None:
     level, frame = 1, inspect.currentframe()
-    while frame is not None and frame.f_globals.get("__package__") == __package__:
+    while frame is not None and str(frame.f_globals.get("__package__")).split(".")[0] == "winnow":
         level, frame = level + 1, frame.f_back
     warnings.warn(message, stacklevel=level)

@@ -7,7 +7,7 @@ import sys
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from winnow._inspection import module_files
+from winnow._changes.inspection import module_files
 
 from ._settings import SettingsError
 

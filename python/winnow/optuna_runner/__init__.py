@@ -12,16 +12,8 @@ at `optimize`. Optuna is imported only when the script imports it.
 | script, seeds, variables | Running a script the same way twice, and checking that it did |
 | script_files | Sharing the files that the script writes between the driver and its trials |
 | state, codec | What the driver stores, and what it exchanges with trials |
-| driver, optimize, sweep_file, study_writer | The driver |
-| resume, resumed_*, snapshot, timestamps, links, generated_files | Resuming exactly, or stopping |
-| study_names, study_attributes | The same for a study in a storage |
-| random_names, temporary_files, setup_attributes | What a resumed script makes again |
-| ended_trials | Whether a snapshot has the changes of all that had ended |
-| termination | Ending on SIGTERM where a resume is possible |
-| local, server, workers | Delegated trials |
-| driver_trials, supervisor | Trials in the driver |
-| threads, thread_context, syscalls | Those of `n_jobs` |
-| conflicts | Whether they may overlap |
-| objective, pruning, storages, agent | Any trial |
-| separate, history, replay | Trials outside the driver |
+| driver, optimize, sweep_file, study_writer, inputs, read_hooks, mlflow_runs | The driver |
+| supervisor, termination, lock, syscalls | Surviving crashes, signals and second commands |
+| trials | Running the objective |
+| resuming | Continuing after an interruption |
 """

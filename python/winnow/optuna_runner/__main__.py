@@ -11,7 +11,7 @@ from typing import Any
 
 def main(words: list[str]) -> Any:
     if words[0] == "trial":
-        from winnow.optuna_runner.replay import run_trial
+        from winnow.optuna_runner.trials.replay import run_trial
         run_trial(words[1])
     from winnow.optuna_runner.driver import run_driver
     end = words.index("--")

@@ -20,23 +20,25 @@ from typing import Any, NoReturn
 from winnow._preload.forking import ForkCheck
 from winnow._program import WinnowError
 from winnow._sweep_driver import query_home
-from winnow.optuna_runner import agent, differences, seeds
+from winnow.optuna_runner import seeds
 from winnow.optuna_runner.codec import Codec
 from winnow.optuna_runner.inputs import LoadedFiles, SweepInputs
 from winnow.optuna_runner.mlflow_runs import RunRecorder
 from winnow.optuna_runner.read_hooks import observe_reads
-from winnow.optuna_runner.random_names import RandomNames
-from winnow.optuna_runner.resumed_files import ResumedFiles
-from winnow.optuna_runner.resumed_studies import ResumedStudies
+from winnow.optuna_runner.resuming import differences
+from winnow.optuna_runner.resuming.random_names import RandomNames
+from winnow.optuna_runner.resuming.resumed_files import ResumedFiles
+from winnow.optuna_runner.resuming.resumed_studies import ResumedStudies
+from winnow.optuna_runner.resuming.study_attributes import StudyAttributes
+from winnow.optuna_runner.resuming.study_names import StudyNames
 from winnow.optuna_runner.script import (STORAGE_FUNCTIONS, CannotResume, Refused, after_import,
                                          find_module, notify, optimize_arguments, quoted,
                                          replace_function, run_script, user_traceback)
 from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.state import ADDED, EXIT_FILE, ORIGIN, Run, all_trials, changed_files
-from winnow.optuna_runner.study_attributes import StudyAttributes
-from winnow.optuna_runner.study_names import StudyNames
 from winnow.optuna_runner.supervisor import Supervisor
 from winnow.optuna_runner.sweep_file import Options, record_sampler_arguments
+from winnow.optuna_runner.trials import agent
 
 OPTUNA_MAJOR_MIN = 3
 SKIPPED = "the script did not reach the interrupted optimize"

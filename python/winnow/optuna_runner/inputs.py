@@ -14,9 +14,9 @@ import os
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from winnow._data_files import modified_time
-from winnow._inspection import is_installed
-from winnow._reads import MODULE_ENDINGS, may_be_data
+from winnow._changes.data_files import modified_time
+from winnow._changes.inspection import is_installed
+from winnow._changes.reads import MODULE_ENDINGS, may_be_data
 from winnow.optuna_runner.script import is_user_file
 from winnow.optuna_runner.script_files import OpenFiles
 from winnow.optuna_runner.state import Run, SweepDirectory, file_hash, write_file

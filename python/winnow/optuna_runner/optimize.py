@@ -26,23 +26,23 @@ from optuna.trial import TrialState
 from winnow._interrupts import uninterrupted
 from winnow._program import WinnowError, program
 from winnow._sweep_driver import EndedTrial, SweepDriver, query_home
-from winnow.optuna_runner import (codec, objective, seeds, server, sweep_file, syscalls,
-                                  termination, variables)
-from winnow.optuna_runner.attempts import Appends
-from winnow.optuna_runner.conflicts import Conflicts, readable
-from winnow.optuna_runner.differences import REPEATED, UNPICKLED
-from winnow.optuna_runner.driver_trials import DriverTrials, Entries, in_sequence
+from winnow.optuna_runner import codec, seeds, sweep_file, syscalls, termination, variables
 from winnow.optuna_runner.inputs import SweepInputs
-from winnow.optuna_runner.local import ForkedTrials, Place, choose_place, explain_options
-from winnow.optuna_runner.pruning import EQUIVALENT_PRUNERS
-from winnow.optuna_runner.resume import CallRecord
+from winnow.optuna_runner.resuming.differences import REPEATED, UNPICKLED
+from winnow.optuna_runner.resuming.resume import CallRecord
+from winnow.optuna_runner.resuming.setup_attributes import reachable_keys, recorded_attributes
 from winnow.optuna_runner.script import PACKAGE_DIR, Refused, notify, quoted
-from winnow.optuna_runner.setup_attributes import reachable_keys, recorded_attributes
 from winnow.optuna_runner.state import (CALLED_BACK, EXIT_FILE, SweepDirectory, all_trials,
                                         read_pickle, user_modules, write_file)
 from winnow.optuna_runner.study_writer import StudyWriter, blank_trial, next_trial_id
-from winnow.optuna_runner.threads import in_threads, thread_count
-from winnow.optuna_runner.trial_warnings import TrialWarnings
+from winnow.optuna_runner.trials import objective, server
+from winnow.optuna_runner.trials.attempts import Appends
+from winnow.optuna_runner.trials.conflicts import Conflicts, readable
+from winnow.optuna_runner.trials.driver_trials import DriverTrials, Entries, in_sequence
+from winnow.optuna_runner.trials.local import ForkedTrials, Place, choose_place, explain_options
+from winnow.optuna_runner.trials.pruning import EQUIVALENT_PRUNERS
+from winnow.optuna_runner.trials.threads import in_threads, thread_count
+from winnow.optuna_runner.trials.trial_warnings import TrialWarnings
 
 if TYPE_CHECKING:
     from winnow.optuna_runner.driver import Driver

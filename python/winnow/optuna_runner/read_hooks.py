@@ -12,8 +12,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from winnow._reads import report, start_reports
-from winnow._wrapping import wrap_function
+from winnow._changes.reads import report, start_reports
+from winnow._changes.wrapping import wrap_function
 from winnow.optuna_runner.script_files import OpenFiles
 
 

@@ -13,7 +13,7 @@ import types
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any
 
-from winnow._inspection import is_users
+from winnow._changes.inspection import is_users
 
 QUOTED_MAX = 5
 PACKAGE_DIR = os.path.dirname(os.path.abspath(__file__))

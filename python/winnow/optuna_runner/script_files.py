@@ -19,7 +19,7 @@ import weakref
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from winnow._wrapping import wrap_function
+from winnow._changes.wrapping import wrap_function
 from winnow.optuna_runner.script import after_import
 
 _LOCAL_DIRECTORIES = ("/tmp", "/var/tmp", "/dev/shm")

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from winnow._inspection import is_installed
+from winnow._changes.inspection import is_installed
 from winnow._preload.generators import GLOBAL_GENERATORS, NUMPY, TORCH, GlobalGenerator
 from winnow.optuna_runner.script import after_import, cancel_after_import, is_user_file
 

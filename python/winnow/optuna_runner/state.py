@@ -28,8 +28,8 @@ import time
 from collections.abc import Iterable, Iterator
 from typing import IO, Any
 
-from winnow._data_files import file_time
-from winnow._inspection import module_files
+from winnow._changes.data_files import file_time
+from winnow._changes.inspection import module_files
 from winnow.optuna_runner import lock, syscalls
 from winnow.optuna_runner.codec import PROTOCOL
 from winnow.optuna_runner.script import Refused, is_user_file

@@ -12,7 +12,7 @@ import threading
 from collections.abc import Iterator
 from typing import Any
 
-from winnow import _fork
+from winnow._running import fork as _fork
 from winnow.optuna_runner.script import notify
 from winnow.optuna_runner.state import SweepDirectory
 

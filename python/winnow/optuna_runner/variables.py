@@ -8,9 +8,9 @@ import types
 from collections.abc import Mapping
 from typing import Any
 
-from winnow._dependencies import VARIABLES_MAX, Dependencies, Location
-from winnow._digest import Digester
-from winnow._inspection import guarded, user_frames
+from winnow._changes.dependencies import VARIABLES_MAX, Dependencies, Location
+from winnow._changes.digest import Digester
+from winnow._changes.inspection import guarded, user_frames
 from winnow.optuna_runner.script import is_user_file
 
 ITEMS_MAX = 256

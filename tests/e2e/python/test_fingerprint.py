@@ -24,9 +24,10 @@ if "WINNOW_UNDER_TEST" in os.environ:
     os.environ["WINNOW_PROGRAM"] = os.environ["WINNOW_UNDER_TEST"]
 
 import winnow  # noqa: E402
-from winnow import _dependencies, _fingerprint  # noqa: E402
-from winnow._fingerprint import Fingerprint  # noqa: E402
-from winnow._run_times import split_times  # noqa: E402
+from winnow._changes import dependencies as _dependencies  # noqa: E402
+from winnow._changes import fingerprint as _fingerprint  # noqa: E402
+from winnow._changes.fingerprint import Fingerprint  # noqa: E402
+from winnow._changes.run_times import split_times  # noqa: E402
 
 UNIT = {"x": winnow.uniform(0, 1)}
 IMPORTS = "import collections, dataclasses, fractions, functools, logging, os, random, threading\n"
@@ -448,7 +449,7 @@ class FingerprintTest(unittest.TestCase):
         self.assertEqual(files(2), {"0": 0.5, "1": 1.5, "last": 1.5})
         for _ in range(2):
             self.assertEqual(files(3), {"0": 0.5, "1": 1.5, "2": 2.5, "last": 2.5})
-        with unittest.mock.patch("winnow._trial_files.COPIED_BYTES_MAX", 0):
+        with unittest.mock.patch("winnow._resuming.trial_files.COPIED_BYTES_MAX", 0):
             self.assertEqual(files(3), {"0": 0.5})
 
     def test_unknown_bytecode_gives_no_warning(self):
