@@ -114,13 +114,14 @@ class Soak:
         address = host.address.removesuffix("2") + "1"
         join = f"--join {token} --connect tcp://{address}:5570" if token else ""
         subprocess.run(["ssh", host.name, "cd /var/tmp && exec >>agent.log 2>&1 </dev/null; nohup",
-                        os.environ["WINNOW_UNDER_TEST"], "agent --slots 2 --cache cache", join, "&"],
-                       env=self.lab.env, check=True)
+                        os.environ["WINNOW_UNDER_TEST"], "agent --slots 2 --cache cache", join,
+                        "&"], env=self.lab.env, check=True)
 
     def start(self) -> None:
         lease, file = f"{LEASE_S * 1000:.0f}ms", self.lab.path("project/sweep.yaml")
         if ARGS.by_hand:
-            coordinator, _ = self.lab.coordinator("tcp://0.0.0.0:5570", "--lease", lease, "--invite")
+            coordinator, _ = self.lab.coordinator("tcp://0.0.0.0:5570", "--lease", lease,
+                                                  "--invite")
             token = coordinator.wait_out(r"--join (\S+)\n").group(1)
             for host in self.hosts if not self.attempts() else []:
                 self.start_agent(host, token)
@@ -254,7 +255,7 @@ class Soak:
             for new in attempts:
                 if new.n == old.n and new.began < at < max(new.epochs["trained"].values()):
                     other = new.last("trained", at)
-                    text = f"n={old.n}: {old.host} ended at epoch {epoch}, {new.host} was at {other}"
+                    text = f"n={old.n}: {old.host} ended at epoch {epoch}, {new.host} at {other}"
                     print(text)
                     self.expect(epoch <= 1.2 * other + 5, text)
 

@@ -415,9 +415,14 @@ mutant(outage_counts_as_silence coordinator/pool/pool_response.c
   [==[job->silent_since = is_reachable && !job->unreachable ? job->silent_since : now;]==]
   [==[]==] --hosts)
 
-mutant(first_agent_takes_all coordinator/engine/agents/engine_agent.c
-  [==[    engine_await_others(engine, agent, seen, effects);]==]
-  [==[]==] --hosts)
+mutant(first_agent_takes_all coordinator/engine/agents/returns.c
+  [==[    find_silent(engine, &silent);
+    for (size_t i = 0; i < silent.len; i++) {
+        struct agent *other = silent.ptr[i];
+        if (is_new ?]==]
+  [==[    for (size_t i = 0; i < silent.len; i++) {
+        struct agent *other = silent.ptr[i];
+        if (is_new ?]==] --hosts)
 
 mutant(no_successor coordinator/pool/pool_response.c
   [==[if (needs_successor(pool, job, str_from(words))) {]==]

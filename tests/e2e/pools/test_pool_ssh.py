@@ -293,7 +293,8 @@ def test_drained_host(lab):
     with hosts(lab, "a", "b") as site:
         a, b = site.hosts
         site.configure(f"Host first\n  HostName {a.address}\n")
-        project(lab, "echo on $(uname -n); until [ -e ~/go ]; do sleep 0.1; done; echo loss=1", 4, "")
+        trial = "echo on $(uname -n); until [ -e ~/go ]; do sleep 0.1; done; echo loss=1"
+        project(lab, trial, 4, "")
         command = start(lab, "first,b", "--set", "slots=1", "--set", "idle=1s")
         wait_for("both hosts", lambda: logged(lab, "on a") and logged(lab, "on b"))
         assert "1 trial still runs" in lab.winnow("drain", "first").out
