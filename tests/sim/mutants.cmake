@@ -381,9 +381,9 @@ mutant(assigned_while_collecting coordinator/engine/engine.c
 
 mutant(collected_not_adopted coordinator/engine/agents/engine_agent.c
   [==[    if (attempt->suspect) {
-        adopt(]==]
+        engine_adopt(]==]
   [==[    if (false) {
-        adopt(]==]
+        engine_adopt(]==]
   --seeds 30..1029)
 
 mutant(held_twice coordinator/engine/schedule/holds.c
@@ -416,13 +416,8 @@ mutant(outage_counts_as_silence coordinator/pool/pool_response.c
   [==[]==] --hosts)
 
 mutant(first_agent_takes_all coordinator/engine/agents/returns.c
-  [==[    find_silent(engine, &silent);
-    for (size_t i = 0; i < silent.len; i++) {
-        struct agent *other = silent.ptr[i];
-        if (is_new ?]==]
-  [==[    for (size_t i = 0; i < silent.len; i++) {
-        struct agent *other = silent.ptr[i];
-        if (is_new ?]==] --hosts)
+  [==[if (!may_end_outage || ]==]
+  [==[if (may_end_outage || !may_end_outage || ]==] --hosts)
 
 mutant(no_successor coordinator/pool/pool_response.c
   [==[if (needs_successor(pool, job, str_from(words))) {]==]
