@@ -222,16 +222,17 @@ class SweepDriver:
         if self.interrupted:
             raise KeyboardInterrupt
 
-    def wait_for(self, *descriptors: int) -> bool:
-        """Waits until one is readable. False once the child has exited."""
+    def wait_for(self, *descriptors: int, seconds: float = math.inf) -> bool:
+        """Waits until one is readable, or the time is up. False once the child has exited."""
+        end = time.monotonic() + seconds
         poller = select.poll()
         for one in *descriptors, self._pipe:
             poller.register(one, select.POLLIN)
         while self._child.poll() is None:
-            ready = dict(poller.poll(IDLE_POLL_S * 1000))
+            ready = dict(poller.poll(min(IDLE_POLL_S, seconds) * 1000))
             if self._pipe in ready:
                 self._read_reports(0)
-            if ready.keys() & descriptors:
+            if ready.keys() & descriptors or time.monotonic() >= end:
                 return True
         return False
 

@@ -123,6 +123,46 @@ def shared_parameters_give_right_values(lab):
     equal(states(lab), ["finished"] * 6)
 
 
+def undone_changes_and_defaults_hide_nothing(lab):
+    write(lab, """
+        import types
+        settings, holder, estimator = {"rate": 0.5}, types.SimpleNamespace(model=None), {"x": 0.5}
+        def restores(trial):
+            settings["rate"] = trial.suggest_float("x", 0, 1)
+            time.sleep(0.5)
+            try: return settings["rate"]
+            finally: settings["rate"] = 0.5
+        def frees(trial):
+            holder.model = [trial.suggest_float("x", 0, 1)]
+            time.sleep(0.5)
+            try: return holder.model[0]
+            finally: holder.model = None
+        def sets(trial):
+            estimator.update(x=trial.suggest_float("x", 0, 1))
+            time.sleep(0.2)
+            return estimator["x"]
+        for objective in restores, frees, sets:
+            study = optuna.create_study()
+            if objective is sets: study.enqueue_trial({"x": 0.5})
+            study.optimize(objective, n_trials=4, n_jobs=3)
+            print([one.value == one.params["x"] for one in study.trials])
+    """)
+    equal(tune(lab)[1], "[True, True, True, True]\n" * 3)
+
+
+def constants_overlap_from_the_first_trial(lab):
+    write(lab, """
+        COUNT = 3
+        def objective(trial):
+            os.mkdir(f"started-{trial.number}")
+            while not all(os.path.exists(f"started-{one}") for one in range(COUNT)): time.sleep(.01)
+            return 0
+        optuna.create_study().optimize(objective, n_trials=3, n_jobs=3)
+    """)
+    tune(lab)
+    equal(states(lab), ["finished"] * 3)
+
+
 def interrupted_subprocesses_run_again(lab):
     write(lab, """
         import subprocess
@@ -291,6 +331,7 @@ else:
          results_overlap_and_survive_a_kill, replaced_values_take_turns_unless_forced,
          shared_parameters_give_right_values, interrupted_subprocesses_run_again,
          a_crash_fails_the_running_trials, late_changes_and_shared_files_are_named,
+         undone_changes_and_defaults_hide_nothing, constants_overlap_from_the_first_trial,
          callbacks_follow_in_the_same_thread,
          a_kill_in_a_callback_gives_a_warning, a_stopped_trial_leaves_the_others_alone,
          callbacks_outlast_a_stopped_sweep, two_scripts_run_at_once, sigterm_waits_for_callbacks,

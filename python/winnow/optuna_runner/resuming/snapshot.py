@@ -202,6 +202,10 @@ class Snapshot:
     def changed_names(self) -> set[str]:
         return {name for name, one in self._variables.items() if one.has_changed}
 
+    def check(self) -> None:
+        """Notes changes without saving them."""
+        self._check_due(False, math.inf)
+
     def _size_max(self, is_last: bool) -> float:
         """A variable that is too large for each trial's snapshot would mostly be out of date."""
         if is_last and not self.has_finished:

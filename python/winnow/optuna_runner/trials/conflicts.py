@@ -1,24 +1,32 @@
 # SPDX-License-Identifier: Apache-2.0
 """Decides whether the trials of `n_jobs` may overlap.
 
-The first trial runs alone. If it changes a variable, the next one does too, and shows how: a
-collection of results gains an item, whereas a shared estimator gets other parameters. Trials that
-overlap would then get each other's results, so they take turns.
+Unless the objective uses only constants, the first trial runs alone. If it changes a variable,
+the next one does too, and shows how: a collection of results gains an item, whereas a shared
+estimator gets other parameters. Trials that overlap would then get each other's results, so they
+take turns.
 """
 from __future__ import annotations
 
 import collections
+import math
+import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
+from winnow._changes.dependencies import Dependencies
 from winnow._changes.digest import Digester, attributes
 from winnow._changes.inspection import guarded
 from winnow.optuna_runner.resuming.resume import CallRecord
+from winnow.optuna_runner.resuming.snapshot import CONSTANTS
 from winnow.optuna_runner.script import is_user_file, quoted
 
 # A collection that is nested more deeply or is longer counts as one value.
 DEPTH_MAX = 3
 ITEMS_MAX = 10_000
+# Variables are checked at this share of the time since the first check, so a long trial has few.
+WATCH_SHARE = 0.1
+WATCH_S_MIN = 0.004
 
 
 def readable(names: Iterable[str]) -> str:
@@ -47,6 +55,13 @@ def _extends(new: Any, old: Any) -> bool:
     return bool(new == old)
 
 
+def _uses_only_constants(used: Dependencies) -> bool:
+    """The user's own modules, classes and objects have attributes that a trial may set."""
+    return not (used.assigned or used.owners or used.locations.keys() - used.values.keys()) and all(
+        issubclass(type(value), CONSTANTS) and "." not in name
+        for name, value in used.values.items())
+
+
 class Conflicts:
     """For one call of optimize. `on_conflict` gets the variables because of which all further
     trials run one at a time. Without it, they always overlap."""
@@ -60,7 +75,8 @@ class Conflicts:
         self._growing: set[str] = set()
         self._contents: dict[str, Any] = {}  # Of the other changed variables, after the last trial.
         self._has_conflict = False
-        self.allows_overlap = on_conflict is None
+        self._watched_since = 0.0
+        self.allows_overlap = on_conflict is None or _uses_only_constants(self._used)
         self.running: set[int] = set()  # The indexes of trials, until they have a result.
 
     def _changed(self) -> set[str]:
@@ -79,8 +95,18 @@ class Conflicts:
             value = attributes(value)
         return guarded(_content, value, Digester(is_user_file).digest, default=None)
 
-    def assess(self, has_overlapped: bool, has_failed: bool) -> None:
-        """After the snapshot that follows a trial."""
+    def watch(self) -> float:
+        """A trial may undo a change before it ends, as with `self.model = None`. Returns the
+        seconds until the next check."""
+        if self.allows_overlap or self._has_conflict or not self.running:
+            return math.inf
+        self._snapshot.check()
+        self._watched_since = self._watched_since or time.monotonic()
+        return max(WATCH_S_MIN, WATCH_SHARE * (time.monotonic() - self._watched_since))
+
+    def assess(self, has_overlapped: bool, is_typical: bool) -> None:
+        """After the snapshot that follows a trial. One that is not typical, for example because
+        it failed early, may lack the changes of the others."""
         if self._on_conflict is None or self._has_conflict:
             return
         unknown = self._changed() - self._growing
@@ -92,7 +118,7 @@ class Conflicts:
         if self.running:
             return
         before, self._contents = self._contents, {name: self._read(name) for name in unknown}
-        if has_failed:  # It may have ended before it changed anything.
+        if not is_typical:
             return
         self._growing |= {name for name, new in self._contents.items() if name in before
                           and new != before[name] and _extends(new, before[name])}

@@ -36,9 +36,8 @@ def explain_options(driver: Driver, n_jobs: int) -> None:
         driver.warn_once("slots", "trials run one at a time, as under Optuna; --slots N runs them "
                          "in parallel")
     elif gives_tips and options.uses_driver and not options.forces_threads:
-        driver.warn_once("threads", "n_jobs runs trials in threads, as under Optuna, once the "
-                         "first has finished; --slots N uses processes, which is faster for "
-                         "Python code")
+        driver.warn_once("threads", "n_jobs runs trials in threads, as under Optuna; --slots N "
+                         "uses processes, which is faster for Python code")
     if options.keeps_files and not options.quiet:
         driver.warn_once("copies", "with keep_files, trials run in copies of this directory, so "
                          "the script cannot load the files that they save. Only those of the best "

@@ -165,7 +165,9 @@ class _Threads:
         agent.flush_output()
         if trial.entry["result"]:
             yield trial.entry
-            self._conflicts.assess(trial.has_overlapped, trial.has_failed)
+            # The first enqueued trial often has the defaults, so it changes no estimator.
+            has_defaults = trial.index == 0 and bool(self._shared.job["waiting"])
+            self._conflicts.assess(trial.has_overlapped, not (trial.has_failed or has_defaults))
 
     def _lacks_earlier_trial(self) -> bool:
         """One that is overtaken must run even after a timeout, since numbers have no gaps."""
@@ -195,7 +197,8 @@ class _Threads:
         """False once the sweep has ended."""
         connections = [one.delegate.connection for one in self._running if not one.was_stopped]
         is_running = self._sweep.wait_for(
-            *(one.fileno() for one in (self._listener, self._alarm, *connections)))
+            *(one.fileno() for one in (self._listener, self._alarm, *connections)),
+            seconds=self._conflicts.watch())
         if wait([self._alarm], 0):
             self._alarm.recv(1)
         return is_running
