@@ -570,10 +570,10 @@ struct agent {
     struct list attempts; /* live attempts given to it, also suspect ones */
     struct place *node;
     place_list gpus; /* by device index, as far as attempts have ended on them; owned */
-    bool is_failing; /* its last attempt that ran to its end failed */
-    bool proven;     /* its process has run something well */
-    bool quarantined;       /* gets nothing that others can run */
     char *quarantine_cause; /* why it is quarantined; NULL: no cause */
+    bool quarantined;       /* gets nothing that others can run */
+    bool is_failing;        /* its last attempt that ran to its end failed */
+    bool proven;            /* its process has run something well */
     bool drained;           /* by a user: gets nothing more … */
     bool drains_host;       /* … and pools avoid its host */
     uint32_t unprepared;    /* sweeps that have it in sweep.unprepared */

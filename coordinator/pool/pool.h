@@ -113,8 +113,8 @@ struct pool {
     struct pool_spec *spec;
     char *text;                  /* as in its record */
     char *stopped;               /* why no more is asked for; NULL: it is in use */
-    bool leaving;                /* it goes when its jobs have */
     VEC(struct pool_job *) jobs; /* that have not ended */
+    bool leaving;                /* it goes when its jobs have */
     uint32_t ended;              /* jobs that have */
     char *last_words;            /* why the newest of them ended; NULL: none did */
     struct job_size last_size;   /* of its newest record of a job */

@@ -155,7 +155,9 @@ static size_t drain_host(struct engine *engine,
         running += running_at(agent);
         last = agent;
     }
-    set_drained(engine, last, drain, true, effects);
+    if (last != NULL) {
+        set_drained(engine, last, drain, true, effects);
+    }
     return running;
 }
 

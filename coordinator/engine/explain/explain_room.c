@@ -54,8 +54,8 @@ static bool has_usable_agent(const struct asking *ask)
     return false;
 }
 
-/* One reason for each pool that might bring agents. */
-static void tell_pool(const struct asking *ask, const struct pool *pool)
+/* NULL if the pool has no job whose agent is yet to come. */
+static char *describe_awaited_jobs(const struct asking *ask, const struct pool *pool)
 {
     const char *words = NULL;
     const char *id = NULL;
@@ -74,6 +74,23 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
             id = job->id != NULL ? job->id : id;
         }
     }
+    if (waiting == 0) {
+        return NULL;
+    }
+    return mem_printf("%zu job%s of pool '%s' %s %s%s%s%s%s", waiting,
+                      waiting == 1 ? "" : "s", pool->spec->name,
+                      waiting == 1 ? "is" : "are",
+                      running < waiting ? "pending"
+                      : is_overdue      ? "running, but not connected"
+                                        : "starting",
+                      id != NULL ? ", latest id " : "", id != NULL ? id : "",
+                      words != NULL ? ": " : "", words != NULL ? words : "");
+}
+
+/* One reason for each pool that might bring agents. */
+static void tell_pool(const struct asking *ask, const struct pool *pool)
+{
+    AUTO_FREE char *awaited = describe_awaited_jobs(ask, pool);
     if (pool->stopped != NULL) {
         because(ask, EXPLAIN_JOBS,
                 mem_printf("pool '%s' has stopped submitting jobs: %s",
@@ -84,17 +101,8 @@ static void tell_pool(const struct asking *ask, const struct pool *pool)
                 mem_printf("pool '%s' cannot poll its jobs: %s", pool->spec->name,
                            pool->poll_error),
                 NULL);
-    } else if (waiting > 0) {
-        because(ask, EXPLAIN_JOBS,
-                mem_printf("%zu job%s of pool '%s' %s %s%s%s%s%s", waiting,
-                           waiting == 1 ? "" : "s", pool->spec->name,
-                           waiting == 1 ? "is" : "are",
-                           running < waiting ? "pending"
-                           : is_overdue      ? "running, but not connected"
-                                             : "starting",
-                           id != NULL ? ", latest id " : "", id != NULL ? id : "",
-                           words != NULL ? ": " : "", words != NULL ? words : ""),
-                NULL);
+    } else if (awaited != NULL) {
+        because(ask, EXPLAIN_JOBS, mem_strdup(awaited), NULL);
     } else if (pool->limit != NULL && pool_submit_limit(pool) == NULL) {
         because(
             ask, EXPLAIN_JOBS,
