@@ -14,6 +14,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+ROUNDS = 5
 TUNE = """import numpy, optuna, pandas
 table = pandas.DataFrame(numpy.random.default_rng(0).random((50, 2_500_000)).T, copy=False)
 def objective(trial):
@@ -41,8 +42,11 @@ def measure(*launcher: str) -> tuple[float, int]:
 
 
 def main() -> None:
-    theirs = measure()[0]
-    ours, written = measure(os.path.abspath(sys.argv[1]), "optuna", "--http=none")
+    launcher = os.path.abspath(sys.argv[1]), "optuna", "--http=none"
+    # The kernel's time for a gigabyte of new memory varies by seconds, so the best round counts.
+    rounds = [(measure(), measure(*launcher)) for _ in range(ROUNDS)]
+    theirs = min(plain[0] for plain, _ in rounds)
+    ours, written = min(launched for _, launched in rounds)
     print(f"CPU time: winnow {ours:.1f} s, Optuna {theirs:.1f} s: {ours / theirs:.2f}; "
           f"winnow wrote {written / 1e6:.1f} MB")
 
