@@ -564,6 +564,7 @@ struct agent_entry {
 
 struct agent {
     uint32_t key;
+    uint32_t unprepared; /* sweeps that have it in sweep.unprepared */
     char *id;
     char *host;
     uint64_t boot;
@@ -576,7 +577,6 @@ struct agent {
     bool proven;            /* its process has run something well */
     bool drained;           /* by a user: gets nothing more … */
     bool drains_host;       /* … and pools avoid its host */
-    uint32_t unprepared;    /* sweeps that have it in sweep.unprepared */
     /* not recorded: */
     uint64_t peer;                      /* its connection; 0: none */
     bool expected;                      /* lease is running */

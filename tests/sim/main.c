@@ -42,7 +42,7 @@ struct results {
 static int usage(void)
 {
     fprintf(stderr, "usage: winnow-sim [--seed N | --seeds A..B] [--verbose] "
-                    "[--without FAULT] [--store] [--wire] [--jobs] [--commands] "
+                    "[--without FAULT|all] [--store] [--wire] [--jobs] [--commands] "
                     "[--hosts] [--matrix] [--populations] "
                     "[--expect-caught] [--seconds S]\nfaults:");
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
@@ -67,6 +67,10 @@ static bool parse_range(const char *text, struct options *options)
 
 static bool leave_out(const char *name, struct options *options)
 {
+    if (strcmp(name, "all") == 0) {
+        options->mask &= ~((UINT64_C(1) << FAULT_NR) - 1);
+        return true;
+    }
     for (unsigned fault = 0; fault < FAULT_NR; fault++) {
         if (strcmp(name, fault_name((enum fault)fault)) == 0) {
             options->mask &= ~(UINT64_C(1) << fault);

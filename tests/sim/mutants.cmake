@@ -411,9 +411,10 @@ mutant(replaced_cell_runs_again core/spec/cell_match.c
   [==[if (stored != NULL && stored->same == NULL && stored->is_current)]==] --matrix)
 
 # Hosts with outages.
+# Rarely caught, because the first agent that returns also gives the others time.
 mutant(outage_counts_as_silence coordinator/pool/pool_response.c
   [==[job->silent_since = is_reachable && !job->unreachable ? job->silent_since : now;]==]
-  [==[]==] --hosts)
+  [==[]==] --hosts --seeds 1400..2399)
 
 mutant(first_agent_takes_all coordinator/engine/agents/returns.c
   [==[if (!may_end_outage || ]==]
@@ -483,4 +484,4 @@ mutant(newest_attempt_wins coordinator/engine/agents/returns.c
 
 mutant(no_recall_for_idle_agents coordinator/engine/schedule/prefetch.c
   [==[i < waiting.len && i < idle]==]
-  [==[i < waiting.len && false]==])
+  [==[i < waiting.len && false]==] --without all)
