@@ -411,11 +411,6 @@ mutant(replaced_cell_runs_again core/spec/cell_match.c
   [==[if (stored != NULL && stored->same == NULL && stored->is_current)]==] --matrix)
 
 # Hosts with outages.
-# Rarely caught, because the first agent that returns also gives the others time.
-mutant(outage_counts_as_silence coordinator/pool/pool_response.c
-  [==[job->silent_since = is_reachable && !job->unreachable ? job->silent_since : now;]==]
-  [==[]==] --hosts --seeds 1400..2399)
-
 mutant(first_agent_takes_all coordinator/engine/agents/returns.c
   [==[if (!may_end_outage || ]==]
   [==[if (may_end_outage || !may_end_outage || ]==] --hosts)

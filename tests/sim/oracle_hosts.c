@@ -14,6 +14,16 @@
 
 /* ---- healthy trainings ---- */
 
+/* A new agent may be the replacement of a single one that is in no pool. */
+static void excuse_first_agent(struct sim *sim)
+{
+    void *value = NULL;
+    for (size_t at = 0; map_u64_next(&sim->oracle->attempts, &at, NULL, &value);) {
+        struct o_attempt *attempt = value;
+        attempt->must_survive &= attempt->agent != sim->oracle->agents[0];
+    }
+}
+
 void oracle_host_heard(struct sim *sim, size_t node, bool is_hello)
 {
     struct o_host *hosts = sim->oracle->hosts;
@@ -25,6 +35,9 @@ void oracle_host_heard(struct sim *sim, size_t node, bool is_hello)
             other != node ? sim_now_ms(sim) : hosts[other].extended_ms;
     }
     if (is_hello && sim_site_has(sim, node)) {
+        if (!hosts[node].is_up) {
+            excuse_first_agent(sim);
+        }
         hosts[node].is_up = node_boot(sim, node) != 0;
         hosts[node].owing_pool = 0;
     }
@@ -71,7 +84,7 @@ void oracle_check_not_repeated(struct sim *sim, const struct o_attempt *attempt)
 {
     SIM_CHECK(sim,
               attempt == NULL || !attempt->must_survive || attempt->complete
-                  || attempt->stop != STOP_NONE,
+                  || attempt->stop != STOP_NONE || attempt->is_given_up,
               "outage: %llx has survived it, and is run again",
               (unsigned long long)key_pack(attempt->key));
 }

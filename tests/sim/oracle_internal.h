@@ -45,6 +45,7 @@ struct o_attempt {
                       wanted */
     bool untidy;   /* its reports may be lost or repeated within a connection */
     bool must_survive; /* it was running when everything was cut off */
+    bool is_given_up;  /* its user cancelled the trial, perhaps while it was cut off */
     bool prefetch;
     bool withdrawn;           /* an older attempt has continued in its place */
     struct held_attempt held; /* as in the last hello … */

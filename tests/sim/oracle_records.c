@@ -574,7 +574,7 @@ static void on_ended(struct sim *sim, const struct record *record)
     attempt->holder_then = oracle_trial(sim, record->key)->holder;
     attempt->from_scratch_then = oracle_trial(sim, record->key)->from_scratch;
     attempt->complete = ended->end != END_LOST;
-    attempt->must_survive &= ended->state != TRIAL_CANCELLED; /* its user gave it up */
+    attempt->is_given_up = ended->state == TRIAL_CANCELLED;
     attempt->left &=
         record->seq < attempt->entries.len && ended->state != TRIAL_CANCELLED;
     oracle_learn(sim, attempt, ended);

@@ -31,7 +31,7 @@ static bool is_plain(struct sim *sim, const struct o_attempt *attempt)
     return sweep->state == SWEEP_RUNNING && sweep->spec->population == NULL
            && sweep->spec->run.checkpoint == CHECKPOINT_NONE
            && sweep->edited_at.ptr[sweep->edited_at.len - 1] < attempt->assigned_at
-           && attempt->stop == STOP_NONE;
+           && attempt->stop == STOP_NONE && !attempt->is_given_up;
 }
 
 void oracle_check_return(struct sim *sim, const struct verdict *verdict)

@@ -32,11 +32,14 @@ static void cut(struct sim *sim, size_t node, int64_t ms)
 static void cut_all(struct sim *sim, struct rng *rng, int64_t ms)
 {
     bool ends_in_time = sim_now_ms(sim) + ms + RETURN_MS < sim->plan.faults_ms;
+    /* Without the agent that is in no pool, only polls show that an outage is over. */
+    bool first_is_late = rng_chance(rng, 0.5);
     for (size_t node = 0; node < sim->nodes.len; node++) {
+        bool is_late = node == 0 && first_is_late;
         oracle_host_cut(sim, node,
-                        sim->plan.only_outages && ends_in_time
+                        sim->plan.only_outages && ends_in_time && !is_late
                             && !outage_cuts(sim, node));
-        cut(sim, node, ms + rng_between(rng, 0, SPREAD_MS));
+        cut(sim, node, ms + (is_late ? RETURN_MS : rng_between(rng, 0, SPREAD_MS)));
     }
     sim->hosts.hidden_until_ms = sim->plan.look_fails ? sim_now_ms(sim) + ms : 0;
 }
