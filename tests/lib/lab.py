@@ -3,12 +3,14 @@
 waiting for conditions with a deadline. Nothing here sleeps for a fixed time."""
 
 import atexit
+import contextlib
 import contextvars
 import json
 import os
 import re
 import shutil
 import signal
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -265,6 +267,14 @@ class Lab:
     def counts(self, sweep="last"):
         result = self.winnow("show", sweep, "-o", "json", status=None)
         return json.loads(result.out)["trials"] if result.status == 0 else {}
+
+    def attempts(self):
+        """For each trial of the home's only sweep, without those that were recalled unstarted,
+        which happens whenever another agent is free first."""
+        with contextlib.closing(sqlite3.connect(os.path.join(self.home, "store.db"))) as db:
+            return [count for count, in db.execute(
+                "SELECT sum(a.stop_reason IS NOT 4 OR coalesce(a.start_ms, 0) > 0) "
+                "FROM runs r JOIN attempts a ON a.run = r.id GROUP BY r.id ORDER BY r.number")]
 
     def executing(self, sweep="last"):
         """Trials whose program runs; `preparing` ones wait on their agent."""

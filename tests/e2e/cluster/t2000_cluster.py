@@ -36,7 +36,7 @@ def whole_grid(lab):
     equal(trials, lab.json("trials", sweep), "asked over TCP and read from the home")
     equal(cells(trials), all_cells(10, 12), "every cell exactly once")
     equal([t["state"] for t in trials], ["finished"] * 120)
-    equal([t["attempts"] for t in trials], [1] * 120)
+    equal(lab.attempts(), [1] * 120)
     by_agent = collections.Counter(t["agent"] for t in trials)
     equal(len(by_agent), 3, f"each agent ran some: {by_agent}")
 
@@ -49,7 +49,7 @@ def whole_grid(lab):
               f"step=1 loss={x}\nvalue={x}{y}\n")
         equal([p["value"] for p in lab.json("metrics", f"last/{number}", "loss", *there)],
               [x])
-        equal(trial["attempts_list"][0]["exit_status"], 0)
+        equal(trial["attempts_list"][-1]["exit_status"], 0)
     equal(lab.json("ls", *there)[0]["trials"]["finished"], 120)
     equal(lab.winnow("submit", path, *there).out.strip(), sweep, "twice is safe")
 

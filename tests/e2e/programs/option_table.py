@@ -505,7 +505,7 @@ MAINTENANCE = [
     TestedIn("optuna [--study-only]",
              "e2e/python/test_optuna_resume.py:changed_inputs_give_one_warning"),
     TestedIn("optuna [--threads]",
-             "e2e/python/test_optuna_threads.py:forced_threads_stop_after_a_kill"),
+             "e2e/python/test_optuna_threads.py:replaced_values_take_turns_unless_forced"),
     Error("log param a 1 [--step 1]", "--step is for metrics only"),
     Error("log param a 1 [--as b]", "--as is for artifacts only"),
 ]

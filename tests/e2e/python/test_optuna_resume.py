@@ -9,6 +9,7 @@ from lab import equal, main, repo
 
 sys.path.insert(0, repo("tests", "peers"))
 from optuna_resuming import check_exact, check_stop, check_warning, tune, write  # noqa: E402
+from optuna_runner import PYTHON  # noqa: E402
 
 
 def variables_come_back(lab):
@@ -86,8 +87,10 @@ def changed_inputs_give_one_warning(lab):
     lab.write("work/config.json", '{"epochs": 100}')
     check_warning(lab, "the file 'data/train.csv' changed", "changes to 'config'", status=130)
     equal(lab.lines("work/results"), ["0", "1"])
-    _, output, errors = tune(lab, "--study-only")
-    equal((output, "changes to 'config' are not" in errors), ("100 [1.0, 2.0, 2.0]\n", True))
+    done = lab.start("optuna", "--http", "none", "--study-only", PYTHON, "tune.py",
+                     within=("env", "-C", lab.path("work")))
+    equal((done.wait(), done.out(), "changes to 'config' are not" in done.err()),
+          (0, "100 [1.0, 2.0, 2.0]\n", True))
 
 
 def what_is_lost_gives_one_warning(lab):

@@ -59,7 +59,7 @@ def coordinator_and_agent(lab):
     equal([t["state"] for t in trials], ["finished"] * 120)
     # Only what the killed agent ran was started again, at most its two slots and what
     # it had prefetched.
-    again_started = [t for t in trials if t["attempts"] > 1]
+    again_started = [number for number, count in enumerate(lab.attempts()) if count > 1]
     assert len(again_started) <= 4, again_started
     for agent in agents:
         equal(agent.end(), 0)

@@ -59,8 +59,8 @@ def coordinator_away(lab):
     coordinator, _ = lab.coordinator(endpoint, "--lease", "2s")
     wait_for("the sweep", lambda: lab.state(sweep) == "finished")
     trials = lab.json("trials", sweep)
-    equal([(t["number"], t["state"], t["attempts"]) for t in trials],
-          [(n, "finished", 1) for n in range(16)])
+    equal([(t["number"], t["state"]) for t in trials], [(n, "finished") for n in range(16)])
+    equal(lab.attempts(), [1] * 16)
     equal(sorted(map(int, lab.lines("executed"))), list(range(16)))
     for trial in trials:
         cell = f"{trial['params']['x']}{trial['params']['y']}"
@@ -73,6 +73,9 @@ def coordinator_away(lab):
 
 
 # ---- frozen ----
+
+STALLS_AT = 15
+
 
 def tree(pid):
     """The process and all below it."""
@@ -90,10 +93,12 @@ def tree(pid):
 
 
 def attempt_body(lab):
-    """Prints points, each written down before, until its attempt may end."""
+    """Prints points, each written down before, until its attempt may end. The first attempt
+    stalls, because it would continue if it came back ahead (test_return.py)."""
     written, go = lab.path("written."), lab.path("go.")
     return ("echo $$ >" + lab.path("pid.") + "$WINNOW_ATTEMPT; "
             "i=0; while [ ! -e " + go + "$WINNOW_ATTEMPT ]; do "
+            f"if [ $WINNOW_ATTEMPT$i = 1{STALLS_AT} ]; then sleep 0.05; continue; fi; "
             "echo $i >>" + written + "$WINNOW_ATTEMPT; "
             "echo value=$WINNOW_ATTEMPT$i step=$i; i=$((i+1)); sleep 0.05; done")
 
@@ -125,7 +130,7 @@ def frozen(lab, whole_tree, thaw_while_it_runs):
     hurt = pids if whole_tree else [old.pid]
     tell(hurt, signal.SIGSTOP)
     new = lab.agent(endpoint, "new", "--slots", "1")
-    wait_for("the second attempt", lambda: len(stored(lab, 2)) >= 3)
+    wait_for("the second attempt", lambda: len(stored(lab, 2)) >= 3 * STALLS_AT)
     if not thaw_while_it_runs:
         lab.write("go.2", "")
         wait_for("its end", lambda: lab.state() == "finished")

@@ -43,8 +43,8 @@ def given(lab):
 
 def check_whole(lab, trials):
     """Each trial ran once and has each of its points once."""
-    equal([(t["state"], t["attempts"]) for t in lab.json("trials", "last")],
-          [("finished", 1)] * trials)
+    equal([t["state"] for t in lab.json("trials", "last")], ["finished"] * trials)
+    equal(lab.attempts(), [1] * trials)
     equal(sorted(map(int, lab.lines("executed"))), list(range(trials)))
     equal(stored(lab), {n: POINTS for n in range(trials)})
     for number in range(0, trials, 7):

@@ -89,10 +89,11 @@ def check_stored(lab):
     said = noted(lab)
     trials = lab.json("trials", "last")
     equal([t["number"] for t in trials], sorted(said))
+    equal(lab.attempts(), [1] * len(trials))
     for trial in trials:
         mine = said[trial["number"]]
         state = "pruned" if mine["end"] == "stopped" else "finished"
-        equal((trial["state"], trial["attempts"]), (state, 1), f"trial {trial['number']}")
+        equal(trial["state"], state, f"trial {trial['number']}")
         rows = query(lab, "SELECT step, value FROM v_metrics WHERE run_id = ? "
                      "AND key NOT LIKE 'system/%' ORDER BY step",
                      trial["run_id"])

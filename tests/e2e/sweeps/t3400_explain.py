@@ -123,7 +123,8 @@ def cluster(lab):
     explained_as(lab, "g/0", "suspect", "no_agent")
     says(lab.winnow("explain", "g/0").out, "g/0 has been queued (suspect) since",
          "presumed lost, queued again: agent",
-         "did not respond for 1 s", "to change this: start another agent: winnow agent --connect")
+         "silent for 1 s", "does not respond",
+         "to change this: start another agent: winnow agent --connect")
     lab.agent(endpoint, "b", "--slots", "1")
     explained_as(lab, "g/0", "running")
     found = lab.json("explain", "g/0")

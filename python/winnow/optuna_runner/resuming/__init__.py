@@ -10,4 +10,4 @@
 """
 
 __all__ = ["differences", "random_names", "resume", "resumed_files", "resumed_studies",
-           "setup_attributes", "study_attributes", "study_names"]
+           "setup_attributes", "snapshot", "study_attributes", "study_names"]
