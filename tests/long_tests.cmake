@@ -15,6 +15,7 @@ set_tests_properties(
   programs_values python_optuna_calls python_optuna_repeats python_optuna_subprocesses
   python_optuna_local python_optuna_resume python_optuna_scripts python_optuna_threads
   python_optuna_random_names python_optuna_resumed_files python_optuna_study_attributes
+  python_optuna_replaced
   python_preload python_preload_kills python_results python_study python_wheel
   results_browse results_logged_runs results_nested_runs results_one_result results_plot
   results_plot_svg

@@ -129,8 +129,11 @@ class Cluster:
         wrong = []
         with sqlite3.connect(os.path.join(self.home, "store.db")) as store:
             wrong += [f"the sweep is {self.state()}"] if self.state() != "finished" else []
-            states = store.execute("SELECT number, state, attempts FROM v_trials "
-                                   "ORDER BY number").fetchall()
+            # An attempt that is recalled for a free agent has not run.
+            states = store.execute(
+                "SELECT t.number, t.state, sum(a.stop_reason IS NOT 4 OR ifnull(a.start_ms, 0) > 0)"
+                " FROM v_trials t LEFT JOIN attempts a ON a.run = t.run"
+                " GROUP BY t.run ORDER BY t.number").fetchall()
             points = collections.defaultdict(list)
             for trial, *point in store.execute(
                     "SELECT trial, key, step, value FROM v_metrics "
