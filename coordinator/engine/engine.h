@@ -153,6 +153,8 @@ struct holder_status engine_holder_status(const struct engine *engine, uint64_t 
 const struct sweep_spec *engine_spec(const struct engine *engine, uint32_t sweep);
 /* The trial's place among the best of its sweep, from 0; UINT32_MAX: it has none. */
 uint32_t engine_trial_rank(const struct engine *engine, uint32_t key, uint32_t number);
+/* False once its agent was given up, until the next hello. */
+bool engine_knows_peer(const struct engine *engine, uint64_t peer);
 /* Whether the peer's agent can put off sending a file. */
 bool engine_peer_can_wait(const struct engine *engine, uint64_t peer);
 /* False once it has been deleted. */

@@ -181,12 +181,40 @@ static void upload_refuse(struct upload *upload, const struct err *err)
     upload_close(upload);
 }
 
+static void offer_wait(struct uploads *uploads, const struct upload_offer *offer)
+{
+    for (size_t i = 0; i < uploads->waiting.len; i++) {
+        const struct upload_offer *known = &uploads->waiting.ptr[i];
+        if (known->peer == offer->peer && blob_hash_eq(&known->hash, &offer->hash)) {
+            return;
+        }
+    }
+    if (uploads->waiting.len < UPLOADS_WAITING_MAX) {
+        vec_push(&uploads->waiting, *offer);
+    }
+}
+
+static void repeat_offers(struct upload *upload)
+{
+    struct upload_offer offer = { upload->peer, upload->hash, upload->size };
+    offer_wait(upload->owner, &offer);
+    for (size_t i = 0; i < upload->others.len; i++) {
+        offer.peer = upload->others.ptr[i];
+        offer_wait(upload->owner, &offer);
+    }
+}
+
 /* It is there, or nobody wants it. */
 static void upload_done(struct upload *upload, bool unwanted)
 {
-    answer_all(upload, unwanted ? (struct upload_answer){ .refused = ERR_NOTFOUND }
-                                : (struct upload_answer){ .have = upload->size,
-                                                          .whole = true });
+    if (!unwanted) {
+        answer_all(upload,
+                   (struct upload_answer){ .have = upload->size, .whole = true });
+    } else if (upload->has_later_offer) {
+        repeat_offers(upload);
+    } else {
+        answer_all(upload, (struct upload_answer){ .refused = ERR_NOTFOUND });
+    }
     upload_close(upload);
 }
 
@@ -293,19 +321,6 @@ static struct upload *find_silent(const struct uploads *uploads)
     return NULL;
 }
 
-static void offer_wait(struct uploads *uploads, const struct upload_offer *offer)
-{
-    for (size_t i = 0; i < uploads->waiting.len; i++) {
-        const struct upload_offer *known = &uploads->waiting.ptr[i];
-        if (known->peer == offer->peer && blob_hash_eq(&known->hash, &offer->hash)) {
-            return;
-        }
-    }
-    if (uploads->waiting.len < UPLOADS_WAITING_MAX) {
-        vec_push(&uploads->waiting, *offer);
-    }
-}
-
 /* Of a file that is open: from the one who sends it, or from somebody else. */
 static void offer_again(struct upload *upload, uint64_t peer)
 {
@@ -313,6 +328,7 @@ static void offer_again(struct upload *upload, uint64_t peer)
     if (peer == 0) {
         return;
     }
+    upload->has_later_offer = true;
     if (upload->peer == peer || is_silent(upload, now)) {
         upload->peer = peer;
         upload->heard = now;
@@ -412,6 +428,7 @@ static void upload_ran(uv_work_t *work, int status);
 static void upload_start(struct upload *upload)
 {
     upload->outcome = (struct outcome){ .code = ERR_OK };
+    upload->has_later_offer = false;
     if (upload->step == STEP_OPEN) {
         prepare_open(upload);
     } else if (upload->step == STEP_WRITE) {

@@ -69,6 +69,7 @@ struct upload {
     bool reserved;      /* it has a share of the quota */
     bool busy;          /* a step runs or waits for its turn */
     /* of the running step */
+    bool has_later_offer; /* the store that it asked may be older than that */
     uv_work_t work;
     struct blob_part *part;
     struct pieces writing;

@@ -118,6 +118,14 @@ static void on_blob_get(struct coordinator *c,
     downloads_ask(c->downloads, session->peer, &hash, get.offset, get.window);
 }
 
+static void want_hello(struct coordinator *c, struct session *session)
+{
+    if (!session->hello_wanted) {
+        session->hello_wanted = true;
+        tell(c, session, (struct message){ .kind = TO_AGENT_HELLO_WANTED });
+    }
+}
+
 /* The response to an offer waits until all earlier reports are on disk, so that the
  * store can check whether a run references the file. Chunks follow the response. */
 static void on_blob_put(struct coordinator *c,
@@ -134,6 +142,12 @@ static void on_blob_put(struct coordinator *c,
     if (put.len > 0) {
         struct str data = str_from_n((const char *)put.data, put.len);
         uploads_piece(c->uploads, session->peer, &hash, put.offset, data, c->now);
+        return;
+    }
+    if (!engine_knows_peer(c->engine, session->peer)) {
+        /* Its reports were not taken, and it would delete a file that no run has. */
+        session->ready = false;
+        want_hello(c, session);
         return;
     }
     struct effect effect = { .kind = FX_OFFER,
@@ -252,14 +266,6 @@ static bool session_allows(const struct session *session, enum msg_type type)
         return session->ready;
     }
     UNREACHABLE();
-}
-
-static void want_hello(struct coordinator *c, struct session *session)
-{
-    if (!session->hello_wanted) {
-        session->hello_wanted = true;
-        tell(c, session, (struct message){ .kind = TO_AGENT_HELLO_WANTED });
-    }
 }
 
 void dispatch_frame(struct coordinator *c,

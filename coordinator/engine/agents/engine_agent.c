@@ -680,6 +680,11 @@ void engine_on_hello(struct engine *engine,
     }
 }
 
+bool engine_knows_peer(const struct engine *engine, uint64_t peer)
+{
+    return map_u64_has(&engine->peers, peer);
+}
+
 bool engine_peer_can_wait(const struct engine *engine, uint64_t peer)
 {
     const struct agent *agent = map_u64_get(&engine->peers, peer);

@@ -12,6 +12,7 @@ from team_clients import MISSING, OK, Http, Team, Zmq, decode, encode
 SECRET, ABSENT = b"the salaries", b"nobody has it"
 FILES = "/api/2.0/mlflow-artifacts/artifacts"
 # Fields of Envelope in proto/winnow.proto, and kinds of notes.
+HELLO_WANTED = 7
 HELLO, REPORT, ASSIGN, REQUEST, REPLY, BLOB_PUT, BLOB_HAVE = 2, 3, 11, 15, 16, 20, 21
 NOTE_FILE, NOTE_REQUEST = 3, 4
 
@@ -93,6 +94,18 @@ def test_agents_prove_the_content(lab):
     lab.spoiled = True  # the mock's trial never ends
 
 
+def test_an_agent_that_was_given_up_keeps_its_file(lab):
+    """Its report of the file is not taken, so "no run has it" would make it delete the file."""
+    coordinator, endpoint = lab.coordinator("tcp://127.0.0.1:*", "--lease", "1s")
+    lab.winnow("submit", lab.write("project/s.yaml", sweep_file("s")))
+    agent = MockAgent(endpoint)
+    agent.tell(HELLO, {1: b"a", 2: 1, 3: b"a", 4: 1, 5: 1, 6: 1 << 30, 11: 1, 19: 1, 20: 1})
+    coordinator.wait_err("lost agent")
+    agent.tell(BLOB_PUT, {1: digest(SECRET).encode(), 2: len(SECRET)})
+    agent.expect(HELLO_WANTED)
+    lab.spoiled = True  # the mock's trial never ends
+
+
 def test_files_of_a_real_agent_arrive(lab):
     team = Team(lab)
     alice = team.add_user("alice")
@@ -108,4 +121,5 @@ def test_files_of_a_real_agent_arrive(lab):
              == ["here"] * 6)
 
 
-main(test_agents_prove_the_content, test_files_of_a_real_agent_arrive)
+main(test_agents_prove_the_content, test_an_agent_that_was_given_up_keeps_its_file,
+         test_files_of_a_real_agent_arrive)

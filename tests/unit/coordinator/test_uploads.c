@@ -5,6 +5,7 @@
 #include "coordinator/files/upload_order.h"
 #include "coordinator/files/uploads.h"
 
+#include <poll.h>
 #include <string.h>
 #include <uv.h>
 
@@ -240,6 +241,27 @@ static void test_one_sends_the_others_wait(void **state)
     scene_fini(&scene);
 }
 
+static void test_a_refusal_is_not_older_than_the_offer(void **state)
+{
+    UNUSED(state);
+    struct scene scene;
+    struct blob_hash hash;
+    scene_init(&scene, 0);
+    blob_of_bytes("x", 1, &hash);
+    offer(&scene, ALICE, &hash, "x");
+    settle(&scene); /* the loop now watches its pool */
+    offer(&scene, ALICE, &hash, "x");
+    /* The loop has something to do once the pool has asked the store. */
+    struct pollfd loop = { .fd = uv_backend_fd(&scene.loop), .events = POLLIN };
+    assert_int_equal(poll(&loop, 1, -1), 1);
+    named(&scene, "a", "x");
+    offer(&scene, BOB, &hash, "x");
+    settle(&scene);
+    assert_int_equal(scene.told.len, 1);
+    assert_told(&scene, 0, ALICE, 0, ERR_OK);
+    scene_fini(&scene);
+}
+
 static void test_refuses_what_no_run_has(void **state)
 {
     UNUSED(state);
@@ -457,6 +479,7 @@ int main(void)
         TEST(test_goes_on_after_a_restart),
         TEST(test_removes_a_part_that_was_discarded_during_a_restart),
         TEST(test_one_sends_the_others_wait),
+        TEST(test_a_refusal_is_not_older_than_the_offer),
         TEST(test_refuses_what_no_run_has),
         TEST(test_other_bytes_are_sent_again),
         TEST(test_a_gap_is_sent_again),
