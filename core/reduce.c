@@ -40,11 +40,40 @@ size_t objective_read_window(enum objective_read read)
     return read > READ_MEAN ? (size_t)(read - READ_MEAN) : read == READ_LAST ? 1 : 0;
 }
 
-/* The last report is the one that came last: steps may restart in each epoch. */
-void reducer_add(struct reducer *reducer, int64_t step, double value)
+/* Clients log step 0 if they are given none. Other equal steps are a file that repeats
+ * what was printed, with its own times. */
+bool report_is_late(struct report_point report, struct report_point arrived)
 {
-    reducer->recent[reducer->len++ % READ_WINDOW_MAX] = value;
-    reducer->last_step = step;
+    return report.time_ms < arrived.time_ms
+           && (report.step < arrived.step || (report.step == 0 && arrived.step == 0));
+}
+
+void reports_settle_last(struct report_point *reports, size_t len)
+{
+    const struct report_point last = reports[len - 1];
+    size_t at = len - 1;
+    for (;
+         at > 0 && len - at <= READ_WINDOW_MAX && report_is_late(last, reports[at - 1]);
+         at--) {
+        reports[at] = reports[at - 1];
+    }
+    reports[at] = last;
+}
+
+void reducer_add(struct reducer *reducer, struct report_point report)
+{
+    int64_t step = report.step;
+    double value = report.value;
+    if (reducer->recent_len == ARRAY_LEN(reducer->recent)) {
+        memmove(reducer->recent,
+                reducer->recent + reducer->recent_len - READ_WINDOW_MAX,
+                READ_WINDOW_MAX * sizeof *reducer->recent);
+        reducer->recent_len = READ_WINDOW_MAX;
+    }
+    reducer->len++;
+    reducer->recent[reducer->recent_len++] = report;
+    reports_settle_last(reducer->recent, reducer->recent_len);
+    reducer->last_step = reducer->recent[reducer->recent_len - 1].step;
     if (isnan(value)) {
         return;
     }
@@ -65,7 +94,7 @@ static double trailing_mean(const struct reducer *reducer, size_t window)
     double values[READ_WINDOW_MAX] = { 0 };
     size_t len = window < reducer->len ? window : reducer->len;
     for (size_t i = 0; i < len; i++) {
-        values[i] = reducer->recent[(reducer->len - len + i) % READ_WINDOW_MAX];
+        values[i] = reducer->recent[reducer->recent_len - len + i].value;
     }
     return runs_summarize(&mean, values, len).value;
 }
@@ -89,7 +118,7 @@ double reduce_curve(const double *values, size_t len, enum objective_read read)
 {
     struct reducer reducer = { .len = 0 };
     for (size_t i = 0; i < len; i++) {
-        reducer_add(&reducer, 0, values[i]);
+        reducer_add(&reducer, (struct report_point){ .value = values[i] });
     }
     return reducer_value(&reducer, read, NULL);
 }

@@ -160,7 +160,12 @@ static bool is_later(const struct point_row *a, const struct point_row *b)
     if (a->attempt != b->attempt) {
         return a->attempt > b->attempt;
     }
-    return a->step != b->step ? a->step > b->step : a->seq > b->seq;
+    if (a->step != b->step) {
+        return a->step > b->step;
+    }
+    /* As in report_is_late. */
+    return a->step == 0 && a->time_ms != b->time_ms ? a->time_ms > b->time_ms
+                                                    : a->seq > b->seq;
 }
 
 void latest_count(struct latest_sum *sum, double value)

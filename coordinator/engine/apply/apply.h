@@ -54,7 +54,7 @@ bool trials_tie(const struct trial *a, const struct trial *b);
 void sweep_rank_again(struct sweep *sweep);
 
 /* Adds a reported point to the attempt's i-th result. */
-void attempt_see(struct attempt *attempt, size_t i, int64_t step, double value);
+void attempt_see(struct attempt *attempt, size_t i, struct report_point report);
 /* Reduces the attempt's points for result i; false if it has none. The value may be
  * NaN. */
 bool attempt_told(const struct attempt *attempt,

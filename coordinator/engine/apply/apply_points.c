@@ -14,9 +14,9 @@
 
 /* ---- results as one attempt reports them ---- */
 
-void attempt_see(struct attempt *attempt, size_t i, int64_t step, double value)
+void attempt_see(struct attempt *attempt, size_t i, struct report_point report)
 {
-    reducer_add(i == 0 ? &attempt->seen : &attempt->more[i - 1], step, value);
+    reducer_add(i == 0 ? &attempt->seen : &attempt->more[i - 1], report);
 }
 
 static void attempt_date_report(struct attempt *attempt, int64_t time_ms)
@@ -72,12 +72,13 @@ static void result_add(struct trial *trial,
             struct joined_point point = { .attempt = record->key.attempt,
                                           .seq = points->first_seq + i,
                                           .step = points->step[i],
-                                          .value = points->value[i] };
+                                          .value = points->value[i],
+                                          .time_ms = points->time_ms[i] };
             if (points->name[i] == n && attempt != NULL) {
                 if (i_result == 0) {
                     attempt_date_report(attempt, points->time_ms[i]);
                 }
-                attempt_see(attempt, i_result, point.step, point.value);
+                attempt_see(attempt, i_result, joined_report(point));
             }
             if (points->name[i] == n && trial->joined != NULL) {
                 joined_add(i_result == 0 ? trial->joined

@@ -241,8 +241,9 @@ feed_results(struct replay_stop *stop, struct trial *trial, struct replay_ask *a
     for (size_t i = 0; results_len(gathers) > 1 && i < results_len(gathers); i++) {
         get_points(stop, ask, results_at(gathers, i)->metric);
         for (size_t k = 0; k < stop->got.steps.len; k++) {
-            attempt_see(trial->live, i, stop->got.steps.ptr[k],
-                        stop->got.values.ptr[k]);
+            attempt_see(trial->live, i,
+                        (struct report_point){ stop->got.steps.ptr[k],
+                                               .value = stop->got.values.ptr[k] });
         }
     }
 }

@@ -319,6 +319,12 @@ recent_add(struct joined_part *part, struct joined_point point, bool keeps_all)
     if (at > 0 && part->recent.ptr[at - 1].seq == point.seq) {
         return;
     }
+    for (size_t moved = 0; at > 0 && moved < READ_WINDOW_MAX
+                           && report_is_late(joined_report(point),
+                                             joined_report(part->recent.ptr[at - 1]));
+         moved++) {
+        at--;
+    }
     vec_push(&part->recent, point);
     struct joined_point *all = part->recent.ptr;
     memmove(all + at + 1, all + at, (part->recent.len - 1 - at) * sizeof *all);
@@ -341,7 +347,11 @@ void joined_add(struct joined *joined,
     steps_add(part, point);
     part->shares_steps |=
         part->any && point.step == part->last_step && point.seq != part->last_seq;
-    if (!part->any || point.seq >= part->last_seq) {
+    const struct report_point last = { part->last_step, part->last_ms, part->last };
+    if (!part->any
+        || (point.seq >= part->last_seq
+            && !report_is_late(joined_report(point), last))) {
+        part->last_ms = point.time_ms;
         part->last_step = point.step;
         part->last_seq = point.seq;
         part->last = point.value;

@@ -31,7 +31,13 @@ struct joined_point {
     uint64_t seq; /* number among the attempt's entries */
     int64_t step;
     double value; /* may be NaN, which is never best */
+    int64_t time_ms;
 };
+
+static inline struct report_point joined_report(struct joined_point point)
+{
+    return (struct report_point){ point.step, point.time_ms, point.value };
+}
 
 struct agent;
 
@@ -67,7 +73,7 @@ struct joined_part {
     uint64_t first_seq;          /* of one point at first_step */
     bool repeats;                /* first_step has several points */
     bool shares_steps;           /* so has any step */
-    int64_t last_step;           /* of the point numbered last */
+    int64_t last_step, last_ms;  /* of the point numbered last, unless it was late */
     uint64_t last_seq;
     double last;
     struct joined_best peak;      /* its best point, whatever the objective reads */
