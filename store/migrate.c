@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "core/states.h"
 #include "core/tracking/tracking.h"
+#include "store/stored_results.h"
 
 /* "wnnw"; tells a store from other SQLite files. */
 #define APPLICATION_ID 0x776e6e77
@@ -33,6 +34,8 @@ extern const unsigned char migration_0008_browsing[];
 extern const size_t migration_0008_browsing_len;
 extern const unsigned char migration_0009_teams[];
 extern const size_t migration_0009_teams_len;
+extern const unsigned char migration_0010_run_results[];
+extern const size_t migration_0010_run_results_len;
 /* Creates the schema of all migrations; see migrations/squash.c. */
 extern const unsigned char migration_squashed[];
 
@@ -41,7 +44,7 @@ static const unsigned char *const migrations[] = {
     migration_0003_checkpoint,    migration_0004_projects_artifacts,
     migration_0005_logged_models, migration_0006_run_files,
     migration_0007_results,       migration_0008_browsing,
-    migration_0009_teams,
+    migration_0009_teams,         migration_0010_run_results,
 };
 
 /* The rows that the migrations would add to a new store. */
@@ -197,6 +200,9 @@ enum err_code migrate_up(struct db *db, struct err *err)
     }
     if (version < 9) {
         fill_sweep_owners(db);
+    }
+    if (version < 10) {
+        results_fill(db);
     }
     put_code_names(db);
     stmt_do(stmt_use(db, SQL_COMMIT));

@@ -12,7 +12,7 @@
 
 #include "base/assert.h"
 #include "core/continuation.h"
-#include "store/repeat_metrics.h"
+#include "store/stored_results.h"
 
 /* MLflow's status for a trial's state. */
 static enum run_status runs_trial_status(enum trial_state state)
@@ -485,6 +485,9 @@ void runs_write_judged(struct store *store)
         if (run->over != NULL) {
             stmt_do(stmt_of(&store->db, SQL_LATEST_JUDGED, run->run));
             repeat_metrics_write(&store->db, run->run);
+        }
+        if (run->moved && run->state == TRIAL_FINISHED) {
+            selected_values_write(&store->db, run->run);
         }
     }
 }

@@ -22,7 +22,6 @@
 #include "store/home_place.h"
 #include "store/journal/journal.h"
 #include "store/migrated_copy.h"
-#include "store/repeat_metrics.h"
 #include "store/reserve.h"
 #include "store/shared_home.h"
 #include "store/source.h"
@@ -109,7 +108,6 @@ void store_prepare_schema(struct db *db)
     if (db_ok(db)) {
         IGNORE_ERR(db_exec(db, events_index, NULL), "then `explain` reads more");
         removal_open(db);
-        repeat_metrics_repair(db);
     }
 }
 

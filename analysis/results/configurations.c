@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* configurations.c – decides which runs are averaged. That needs evidence: they are
- * repeats of a trial, have equal parameters, or differ in a seed or fold. */
+ * repeats of a trial, differ in a seed or fold, or differ in nothing that is known. */
 #include "analysis/results/results.h"
 
 #include "base/ascii.h"
+#include "core/tracking/run_name.h"
 
 #define KEY_INIT STRBUF_INIT(SIZE_MAX / 2)
 
@@ -218,18 +219,123 @@ static bool is_setting(const struct result_value *value)
     return !value->param->is_averaged && !value->param->is_ignored;
 }
 
+/* Of its settings, and of its seeds and folds. */
+static void
+print_keys(const struct result_run *run, struct strbuf *key, struct strbuf *label)
+{
+    for (size_t i = 0; i < run->values.len; i++) {
+        const struct result_value *value = run->values.ptr[i];
+        if (is_setting(value) || value->param->is_averaged) {
+            result_key_add(is_setting(value) ? key : label, value->index);
+        }
+    }
+}
+
+/* ---- runs that only look alike ---- */
+
+/* What may stand for a change that was not logged; "": nothing. */
+typedef const char *origin_fn(const struct result_run *run);
+
+static const char *chosen_name(const struct result_run *run)
+{
+    return run_name_is_automatic(run->name) ? "" : stem_of(run);
+}
+
+static const char *commit_of(const struct result_run *run)
+{
+    return text_or(run->commit, "");
+}
+
+/* The logged runs with the same settings. */
+struct lookalikes {
+    const char *origin;      /* of the first */
+    struct map_str by_label; /* origins */
+    bool are_mixed;          /* in their origins */
+    bool collide;            /* no seed or fold explains that */
+};
+
+static void lookalikes_destroy(struct lookalikes *alike)
+{
+    map_str_fini(&alike->by_label);
+    mem_free(alike);
+}
+
+static struct lookalikes *
+note_origin(struct map_str *all, const struct result_run *run, const char *origin)
+{
+    AUTO_STRBUF struct strbuf key = KEY_INIT;
+    AUTO_STRBUF struct strbuf label = KEY_INIT;
+    print_keys(run, &key, &label);
+    struct lookalikes *alike = map_str_get(all, str_from(strbuf_cstr(&key)));
+    if (alike == NULL) {
+        alike = mem_alloc(sizeof *alike);
+        alike->origin = origin;
+        map_str_set(all, str_from(strbuf_cstr(&key)), alike);
+    }
+    alike->are_mixed |= strcmp(alike->origin, origin) != 0;
+    if (run->outcome != OUTCOME_FAILED && run->outcome != OUTCOME_CANCELLED) {
+        const char *other = map_str_set(&alike->by_label, str_from(strbuf_cstr(&label)),
+                                        unconst(origin));
+        alike->collide |= other != NULL && strcmp(other, origin) != 0;
+    }
+    return alike;
+}
+
+/* A parent's name stays in front of it. */
+static void set_origin(struct run_table *results,
+                       struct result_run *run,
+                       struct result_param *param,
+                       const char *origin)
+{
+    const struct result_value *above = value_list_find(&run->values, param);
+    AUTO_FREE char *text =
+        above != NULL ? mem_printf("%s/%s", above->text, origin) : mem_strdup(origin);
+    const struct result_value *value = run_table_value(results, param, text, VALUE_STR);
+    for (size_t i = 0; i < run->values.len; i++) {
+        run->values.ptr[i] = run->values.ptr[i] == above ? value : run->values.ptr[i];
+    }
+    result_run_set(run, value);
+}
+
+/* If runs differ only in their origins, these become a parameter, except where that
+ * would part seeds. */
+static void
+keep_apart(struct run_table *results, const char *name, origin_fn *origin_of)
+{
+    const run_list *runs = &results->runs;
+    struct result_param *param = run_table_param(results, name);
+    struct map_str all = { 0 };
+    AUTO_FREE const struct lookalikes **groups =
+        mem_alloc_array(runs->len, sizeof(void *));
+    bool any = false;
+    for (size_t i = 0; i < runs->len && !param->is_averaged; i++) {
+        const struct result_run *run = runs->ptr[i];
+        if (run->counts && run->name != NULL) {
+            groups[i] = note_origin(&all, run, origin_of(run));
+            any |= groups[i]->collide;
+        }
+    }
+    for (size_t i = 0; i < runs->len && any; i++) {
+        struct result_run *run = runs->ptr[i];
+        if (groups[i] != NULL && origin_of(run)[0] != '\0'
+            && (groups[i]->collide
+                || (!groups[i]->are_mixed
+                    && value_list_find(&run->values, param) == NULL))) {
+            set_origin(results, run, param, origin_of(run));
+        }
+    }
+    map_str_destroy_all(&all, lookalikes_destroy);
+}
+
+/* ---- grouping ---- */
+
 /* NOLINTBEGIN(bugprone-sizeof-expression): arrays of pointers */
 static void
 add_run(struct run_table *results, struct map_str *known, struct result_run *run)
 {
     AUTO_STRBUF struct strbuf key = KEY_INIT;
     AUTO_STRBUF struct strbuf label = KEY_INIT;
-    for (size_t i = 0; i < run->values.len; i++) {
-        const struct result_value *value = run->values.ptr[i];
-        if (is_setting(value) || value->param->is_averaged) {
-            result_key_add(is_setting(value) ? &key : &label, value->index);
-        }
-    }
+    print_keys(run, &key, &label);
     run->label = (label.len > 0 ? str_hash64(strbuf_str(&label)) : 0) + run->repeat;
     struct str text = str_from(strbuf_cstr(&key));
     struct configuration *configuration = map_str_get(known, text);
@@ -284,6 +390,8 @@ void run_table_group(struct run_table *results)
         complete_siblings(results, (struct siblings){ runs->ptr + first, end - first });
     }
     choose_averaged(results);
+    keep_apart(results, RESULT_RUN_NAME, chosen_name);
+    keep_apart(results, RESULT_COMMIT, commit_of);
     for (size_t i = 0; i < runs->len; i++) {
         if (runs->ptr[i]->counts) {
             add_run(results, &known, runs->ptr[i]);

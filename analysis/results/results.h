@@ -14,6 +14,8 @@
 
 /* The parameter that tells runs apart if nothing but their names does. */
 #define RESULT_RUN_NAME "run_name"
+/* The same for their commits. */
+#define RESULT_COMMIT "git_commit"
 
 /* Means that differ only by the order of their sums are tied. */
 #define RESULT_TIE_TOLERANCE 1e-13
@@ -64,6 +66,7 @@ struct result_run {
     struct run_id id;
     struct result_run *parent; /* whose parameters it inherits; NULL: none */
     char *name;                /* of a logged run; else NULL */
+    char *commit;              /* of a logged run, if it has that tag */
     value_list values;
     bool counts; /* else it only groups others, or is filtered out */
     bool has_children;

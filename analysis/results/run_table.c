@@ -156,6 +156,7 @@ static void run_destroy(struct result_run *run)
     vec_fini(&run->values);
     mem_free(run->name);
     mem_free(run->stem);
+    mem_free(run->commit);
     mem_free(run);
 }
 

@@ -67,7 +67,7 @@ enum column_type {
 };
 
 #define TABLE_COLUMNS_MAX 24
-#define TABLE_NR          18
+#define TABLE_NR          19
 
 struct view_table {
     const char *name;

@@ -3,7 +3,7 @@
 #include "client/postgres/internal.h"
 
 /* Increase it when columns, groups or block sizes change. */
-#define LAYOUT "1"
+#define LAYOUT "2"
 
 /* clang-format off */
 #define HASH(values, from) "SELECT hash_rows(" values ") FROM " from ";"
@@ -28,6 +28,7 @@ const struct table_group pg_groups[GROUP_NR] = {
         HASH("run, key, value", "tags")
         HASH("run, key, read, value", "results")
         HASH("run, runs, spread", "repeats")
+        HASH("run, key, value, 'selected'", "selected_values")
         HASH("run, path, hash, size, time_ms, attempt", "artifacts")
         HASH("run, dataset, context, tags", "inputs"),
         EXPERIMENT_OF("v.run") },
@@ -101,6 +102,9 @@ const struct view_table pg_tables[TABLE_NR] = {
     { "v_run_datasets", GROUP_RUNS,
       { TEXT(run_id), INT(trial), TEXT(name), TEXT(digest), TEXT(context),
         TEXT(tags), INT(dataset), INT(run) } },
+    { "v_run_results", GROUP_RUNS,
+      { TEXT(run_id), TEXT(sweep), INT(trial), INT(repeat), TEXT(key), REAL(value),
+        INT(run) } },
     { "v_runs", GROUP_RUNS,
       { TEXT(run_id), TEXT(parent_id), TEXT(experiment), TEXT(kind), INT(number),
         TEXT(name), TEXT(status), TEXT(lifecycle_stage), INT(created_ms),
@@ -191,6 +195,19 @@ static void check_table(struct pg *pg, const char *name)
     }
 }
 
+/* It lacks one table, and has wrong values of `trial`, so all blocks are sent again. */
+static void upgrade_layout_1(struct pg *pg)
+{
+    for (size_t i = 0; i < TABLE_NR; i++) {
+        if (strcmp(pg_tables[i].name, "v_run_results") == 0) {
+            create_table(pg, &pg_tables[i]);
+        }
+    }
+    check_table(pg, "export_state");
+    pg_run(pg, "UPDATE " SCHEMA ".export_blocks SET fingerprint = 0;"
+               "UPDATE " SCHEMA ".export_state SET layout = 2");
+}
+
 void pg_prepare_schema(struct pg *pg, const char *home_id)
 {
     if (pg_number(pg,
@@ -205,6 +222,10 @@ void pg_prepare_schema(struct pg *pg, const char *home_id)
         pg_fail(pg, ERR_EXISTS,
                 "the schema '" SCHEMA "' holds the export of another home: drop it, or "
                 "export to another database");
+    } else if (pg_number(pg, "SELECT 1 FROM " SCHEMA ".export_state WHERE layout = $1",
+                         "1")
+               == 1) {
+        upgrade_layout_1(pg);
     } else if (pg_number(pg, "SELECT 1 FROM " SCHEMA ".export_state WHERE layout = $1",
                          LAYOUT)
                == 0) {

@@ -66,6 +66,7 @@ enum filter_field {
     FIELD_VALUE,
     FIELD_STEP,
     FIELD_ATTEMPTS,
+    FIELD_RUNNING, /* 1 or 0 */
     FIELD_AGENT,
     FIELD_CAUSE,
     FIELD_STATE_OR_STATUS, /* the page's column, which logged runs have too */

@@ -31,6 +31,7 @@ static const struct filter_attr attrs[] = {
     { FILTER_WINNOW, "value", FIELD_VALUE, BOTH },
     { FILTER_WINNOW, "step", FIELD_STEP, BOTH },
     { FILTER_WINNOW, "attempts", FIELD_ATTEMPTS, BOTH },
+    { FILTER_WINNOW, "running", FIELD_RUNNING, FILTER_ATTR_ORDER },
     { FILTER_WINNOW, "agent", FIELD_AGENT, BOTH },
     { FILTER_WINNOW, "cause", FIELD_CAUSE, BOTH },
     { FILTER_WINNOW, "kind", FIELD_KIND, BOTH },
@@ -229,6 +230,7 @@ bool filter_field_is_number(enum filter_field field)
     case FIELD_VALUE:
     case FIELD_STEP:
     case FIELD_ATTEMPTS:
+    case FIELD_RUNNING:
     case FIELD_EXPERIMENT_ID:
     case FIELD_CREATION_TIME:
     case FIELD_LAST_UPDATE_TIME:

@@ -3,10 +3,15 @@
 #ifndef CORE_TRACKING_RUN_NAME_H
 #define CORE_TRACKING_RUN_NAME_H
 
+#include <stdbool.h>
+
 #include "base/compiler.h"
 #include "core/ids.h"
 
 /* "amber-otter-417", from the run's id (mem_free). */
 char *run_name_invent(const struct run_id *id) MUST_USE;
+
+/* Whether a tool has chosen it: a name like that, a time, or the number of a trial. */
+bool run_name_is_automatic(const char *name);
 
 #endif

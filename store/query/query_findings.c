@@ -231,28 +231,6 @@ static void push_erratic(const struct inquiry *inquiry, size_t row, json_t *list
     json_push(list, item);
 }
 
-/* After an edit has removed a parameter, trials that differ in it look equal. */
-static bool has_removed_params(const struct inquiry *inquiry)
-{
-    const struct trials *trials = &inquiry->trials;
-    for (size_t i = 0; i < trials->len && !trials->inferred; i++) {
-        size_t stored = 0;
-        size_t known = 0;
-        struct stmt *row = stmt_of(&inquiry->reader->db, SQL_POINT_OF,
-                                   inquiry->columns->runs[inquiry->rows[i]]);
-        while (stmt_next(row)) {
-            stored++;
-        }
-        for (size_t p = 0; p < trials->space->len; p++) {
-            known += isnan(trials_point(trials, i)[p]) ? 0u : 1u;
-        }
-        if (stored > known && isfinite(trials->values[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void put_noise(struct inquiry *inquiry, json_t *result)
 {
     struct run_summary runs[SAMPLE_BEST] = { { .len = 0 } };
@@ -273,7 +251,8 @@ static void put_noise(struct inquiry *inquiry, json_t *result)
     inquiry->noise = noise_find(&inquiry->trials, sampled(inquiry, inquiry->best[0]),
                                 &inquiry->pool.steady);
     if (inquiry->noise.source != NOISE_UNKNOWN && inquiry->noise.source != NOISE_REPEATS
-        && has_removed_params(inquiry)) {
+        && trials_hide_differences(&inquiry->reader->db, &inquiry->trials,
+                                   inquiry->columns, inquiry->rows)) {
         inquiry->noise = (struct noise){ .source = NOISE_UNKNOWN };
     }
     if (inquiry->noise.source != NOISE_UNKNOWN) {

@@ -128,17 +128,6 @@ static json_t *answer(struct store_reader *reader,
     return result;
 }
 
-static bool names_one_run(const struct filter *filter)
-{
-    bool found = false;
-    for (size_t i = 0; i < filter->clauses.len; i++) {
-        const struct filter_clause *clause = &filter->clauses.ptr[i];
-        found |= clause->key.name == NULL && clause->key.field == FIELD_RUN_ID
-                 && clause->op == FILTER_EQ;
-    }
-    return found;
-}
-
 json_t *query_search(struct store_reader *reader, struct json_reader *args)
 {
     const char *parent = NULL;
@@ -154,7 +143,7 @@ json_t *query_search(struct store_reader *reader, struct json_reader *args)
     AUTO_REF struct ref below_ref = ref_find(reader, below);
     search.parent = parent_ref.run;
     search.below = below_ref.run;
-    search.repeats_apart = search.parent == 0 && !names_one_run(&search.filter);
+    search.repeats_apart = search.parent == 0 && !filter_names_runs(&search.filter);
     cell_labels_apply(&reader->db, search.parent, &search.filter);
     return answer(reader, &search, "runs", SQL_RUN_ONE, push_runs);
 }
@@ -182,8 +171,7 @@ page_best_first(struct subject *subject, struct search *search, bool metrics)
         uint64_t run = subject_trial_key(subject, (uint64_t)number);
         subject_push_trial(subject, run, trials);
         if (metrics && json_array_size(trials) > i - offset) {
-            put_metrics_ranked_by(subject->reader, json_array_get(trials, i - offset),
-                                  run, subject->objective.metric);
+            put_metrics(subject->reader, json_array_get(trials, i - offset), run);
         }
     }
     if (json_array_size(numbers) > end) {

@@ -478,11 +478,9 @@ static json_t *with_children(struct store_reader *reader, json_t *shown, uint64_
     return shown;
 }
 
-/* SWEEP/N.1 names the first run of a repeated trial. `metric` may be NULL. */
-static json_t *show_trial(struct store_reader *reader,
-                          const struct ref *ref,
-                          const char *text,
-                          const char *metric)
+/* SWEEP/N.1 names the first run of a repeated trial. */
+static json_t *
+show_trial(struct store_reader *reader, const struct ref *ref, const char *text)
 {
     json_t *trial = with_children(reader, trial_show(reader, ref), ref->run);
     if (trial == NULL) {
@@ -491,7 +489,7 @@ static json_t *show_trial(struct store_reader *reader,
     bool is_first =
         json_flag(trial, "repeated") && str_ends(str_from(text), STR_LIT(".1"));
     put_result_details(reader, trial, ref->run,
-                       is_first ? REPEATS_APART : REPEATS_COMBINED, metric);
+                       is_first ? REPEATS_APART : REPEATS_COMBINED);
     if (is_first) {
         AUTO_FREE char *name = mem_printf("%s.1", ref->name);
         json_put_str(trial, "name", name);
@@ -506,15 +504,15 @@ static json_t *show_trial(struct store_reader *reader,
 json_t *query_show(struct store_reader *reader, struct json_reader *args)
 {
     const char *text = json_read_str(args, "ref");
-    const char *metric = NULL;
-    json_read_opt_str(args, "metric", &metric);
+    const char *unused = NULL; /* earlier clients send it */
+    json_read_opt_str(args, "metric", &unused);
     AUTO_REF struct ref ref = ref_find(reader, text);
     switch (ref.kind) {
     case RUN_SWEEP:
         return one_sweep(reader, ref.run, true);
     case RUN_TRIAL:
     case RUN_REPEAT:
-        return show_trial(reader, &ref, text, metric);
+        return show_trial(reader, &ref, text);
     case RUN_CLIENT:
         return ref.is_matrix ? matrix_summary(reader, ref.run)
                              : with_children(reader, run_show(reader, &ref), ref.run);

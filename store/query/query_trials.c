@@ -112,6 +112,9 @@ static void push_trial(struct store_reader *reader, struct stmt *row, json_t *ar
         put_col_i64(trial, "step", row, COL_STEP);
         put_results(reader, trial, col_u64(row, COL_RUN));
     }
+    if (col_i64(row, COL_STATE) == TRIAL_RUNNING) {
+        put_latest(&reader->db, trial, col_u64(row, COL_RUN), NULL);
+    }
     put_col_i64(trial, "runs", row, COL_RUNS);
     if (!col_is_null(row, COL_SPREAD)) {
         put_col_f64(trial, "spread", row, COL_SPREAD);
@@ -206,10 +209,8 @@ static void measure(const struct subject *subject, json_t *trials)
 {
     for (size_t i = 0; i < json_array_size(trials); i++) {
         json_t *trial = json_array_get(trials, i);
-        put_metrics_ranked_by(
-            subject->reader, trial,
-            subject_trial_key(subject, (uint64_t)json_int(trial, "number")),
-            subject->objective.metric);
+        put_metrics(subject->reader, trial,
+                    subject_trial_key(subject, (uint64_t)json_int(trial, "number")));
     }
 }
 

@@ -194,7 +194,7 @@ static void use_results_of_trials(struct subject *subject)
 
 /* As in a sweep, only finished and pruned trials have a value, unless none ever ends.
  * Returns whether any member has the metric. */
-static bool read_last_values(struct subject *subject)
+static bool read_member_values(struct subject *subject)
 {
     struct columns *columns = &subject->columns;
     const struct member_key *metric = members_metric(
@@ -280,7 +280,7 @@ rank_members(struct subject *subject, const struct subject_args *args, size_t ob
         mem_alloc_array(subject->columns.rows + 1, sizeof(double));
     if (objective != SIZE_MAX) {
         read_results(subject, objective);
-    } else if (!read_last_values(subject) && args->metric != NULL) {
+    } else if (!read_member_values(subject) && args->metric != NULL) {
         fail_unknown_metric(subject);
     }
     subject->ranking = NULL;

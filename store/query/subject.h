@@ -145,6 +145,9 @@ json_t *expected_best(struct subject *subject, int64_t count);
 void subject_push_trial(struct subject *subject, uint64_t run, json_t *array);
 /* The key of the trial with that number; 0: none. */
 uint64_t subject_trial_key(const struct subject *subject, uint64_t number);
+/* Adds `latest`: the value and step that a running trial has reported last, in its
+ * newest running repeat if it has one. `metric` NULL: the sweep's objective. */
+void put_latest(struct db *db, json_t *trial, uint64_t run, const char *metric);
 /* Adds `name` and `run_id` of a run. */
 void put_run_identity(struct db *db, uint64_t run, json_t *object);
 /* Why a logged run failed, by its tags; owned. NULL: unknown. */

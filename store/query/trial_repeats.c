@@ -2,6 +2,9 @@
 /* trial_repeats.c – summarises the repeated runs of a stored trial. */
 #include "store/query/trial_repeats.h"
 
+#include "analysis/findings/findings.h"
+#include "store/query/results/results.h"
+
 #include <math.h>
 
 /* A spread below this share of the value is the rounding error of a mean. */
@@ -41,4 +44,38 @@ struct repeats trial_repeats_read(const struct subject *subject,
         repeats.runs.spread = 0;
     }
     return repeats;
+}
+
+/* After an edit has removed a parameter, trials that differ in it look equal. */
+static bool has_removed_param(struct db *db,
+                              const struct trials *trials,
+                              size_t index,
+                              uint64_t run)
+{
+    size_t stored = 0;
+    size_t known = 0;
+    for (struct stmt *row = stmt_of(db, SQL_POINT_OF, run); stmt_next(row);) {
+        stored++;
+    }
+    for (size_t p = 0; p < trials->space->len; p++) {
+        known += isnan(trials_point(trials, index)[p]) ? 0u : 1u;
+    }
+    return stored > known;
+}
+
+bool trials_hide_differences(struct db *db,
+                             const struct trials *trials,
+                             const struct columns *columns,
+                             const size_t *rows)
+{
+    AUTO_VEC VEC(uint64_t) logged = { 0 };
+    bool found = false;
+    for (size_t i = 0; i < trials->len && !found; i++) {
+        if (isfinite(trials->values[i]) && trials->inferred) {
+            vec_push(&logged, columns->runs[rows[i]]);
+        } else if (isfinite(trials->values[i])) {
+            found = has_removed_param(db, trials, i, columns->runs[rows[i]]);
+        }
+    }
+    return found || siblings_only_look_alike(db, logged.ptr, logged.len);
 }

@@ -17,4 +17,11 @@ struct repeats trial_repeats_read(const struct subject *subject,
                                   const struct columns *columns,
                                   size_t row);
 
+/* Whether trials with equal points may differ in more than noise. `rows` has the row of
+ * the columns for each of them. */
+bool trials_hide_differences(struct db *db,
+                             const struct trials *trials,
+                             const struct columns *columns,
+                             const size_t *rows);
+
 #endif

@@ -304,6 +304,8 @@ static const char *field_sql(enum filter_field field)
         return "r.step";
     case FIELD_ATTEMPTS:
         return "CASE WHEN r.kind = 2 THEN r.attempts END";
+    case FIELD_RUNNING:
+        return "(r.status = 1)";
     case FIELD_AGENT:
         return SQL_AGENT;
     case FIELD_CAUSE:

@@ -4,6 +4,7 @@
 #define STORE_QUERY_BROWSE_BROWSE_H
 
 #include "base/map.h"
+#include "store/query/results/inherited.h"
 #include "store/query/results/run_results.h"
 #include "store/query/subject.h"
 #include "store/track/run_set.h"

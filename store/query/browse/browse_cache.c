@@ -126,7 +126,7 @@ struct run_set browse_cache_runs(struct store_reader *reader,
     }
     run_set_seal(&set);
     if (matches == NULL) {
-        search_set_filter(selection->db, &selection->search, &set);
+        inherited_filter(selection->db, &selection->search, &set);
     }
     return set;
 }

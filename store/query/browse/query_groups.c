@@ -84,7 +84,7 @@ static void find_groups(struct grouping *grouping, const struct filter_key *key)
     struct known_groups known = { .missing = 0 };
     grouping->runs = selection_runs(selection);
     grouping->values =
-        search_set_column(selection->db, &selection->search, &grouping->runs, key);
+        inherited_column(selection->db, &selection->search, &grouping->runs, key);
     grouping->group_of = mem_alloc_array(grouping->values.len, sizeof(size_t));
     for (size_t i = 0; i < grouping->values.len; i++) {
         const struct search_value *value = &grouping->values.values[i];
@@ -132,6 +132,29 @@ static void find_runs_without_result(struct grouping *grouping)
     run_set_seal(&grouping->left_out);
 }
 
+/* Marks the logged runs whose metric only summarizes that of a child in their group. */
+static bool *find_summaries(const struct grouping *grouping,
+                            const struct search_column *column)
+{
+    const struct run_set *runs = &grouping->runs;
+    bool *marks = mem_alloc_array(runs->runs.len, sizeof *marks);
+    if (column->len == 0) {
+        return marks;
+    }
+    struct stmt *row =
+        stmt_of(grouping->selection->db, SQL_LOGGED_LINKS, runs->runs.ptr[0]);
+    bind_u64(row, runs->runs.ptr[runs->runs.len - 1]);
+    while (stmt_next(row)) {
+        size_t child = run_set_find(runs, col_u64(row, 0));
+        size_t parent = run_set_find(runs, col_u64(row, 1));
+        if (child != RUN_SET_ABSENT && parent != RUN_SET_ABSENT) {
+            marks[parent] |= column->values[child].rank == SEARCH_VALUE
+                             && grouping->group_of[child] == grouping->group_of[parent];
+        }
+    }
+    return marks;
+}
+
 /* Of a metric, by the index of each group; owned. As in a table of results, unfinished
  * runs count only until one has finished. */
 static struct statistics *measure_groups(const struct grouping *grouping,
@@ -143,11 +166,12 @@ static struct statistics *measure_groups(const struct grouping *grouping,
         search_set_column(selection->db, &selection->search, &grouping->runs, metric);
     AUTO_FREE struct statistics *so_far =
         mem_alloc_array(grouping->groups.len, sizeof *so_far);
+    AUTO_FREE bool *is_summary = find_summaries(grouping, &column);
     for (size_t i = 0; i < column.len; i++) {
         uint64_t run = grouping->runs.runs.ptr[i];
         struct statistics *all =
             run_set_has(&grouping->unfinished, run) ? so_far : stats;
-        if (column.values[i].rank == SEARCH_VALUE
+        if (column.values[i].rank == SEARCH_VALUE && !is_summary[i]
             && !run_set_has(&grouping->left_out, run)) {
             statistics_add(&all[grouping->group_of[i]], column.values[i].number);
         }

@@ -28,43 +28,21 @@ enum {
     COL_EXCLUDED
 };
 
-/* A group is one more condition of the filter. Filters and groups equate different
- * spellings, so the value is returned for keep_group if that may matter; else NULL. */
-static const char *read_group(struct json_reader *args, struct filter *filter)
+/* Keeps the runs of the group `group`, or with NULL those without the key. */
+static void keep_group(const struct selection *selection,
+                       const struct filter_key *key,
+                       const char *group,
+                       struct run_set *runs)
 {
-    const char *value = NULL;
-    struct filter_clause clause = { .key = browse_read_group_key(args) };
-    json_read_opt_str(args, "group", &value);
-    if (clause.key.name != NULL) {
-        double number = browse_group_number(&clause.key, value);
-        clause.op = value == NULL   ? FILTER_IS_NULL
-                    : isnan(number) ? FILTER_EQ
-                                    : FILTER_IS_NOT_NULL;
-        clause.text = clause.op == FILTER_EQ ? mem_strdup(value) : NULL;
-        vec_push(&filter->clauses, clause);
-    } else if (value != NULL) {
-        json_reader_fail(args, ERR_INVALID, "group: needs group_by");
-    }
-    bool is_param = clause.key.name != NULL && clause.key.entity == FILTER_PARAM;
-    return is_param && value != NULL
-                   && (clause.op != FILTER_EQ || param_has_other_spellings(value))
-               ? value
-               : NULL;
-}
-
-static void
-keep_group(const struct selection *selection, const char *group, struct run_set *runs)
-{
-    const struct filter *filter = &selection->search.filter;
-    const struct filter_key *key = &filter->clauses.ptr[filter->clauses.len - 1].key;
     AUTO_SEARCH_COLUMN struct search_column column =
-        search_set_column(selection->db, &selection->search, runs, key);
+        inherited_column(selection->db, &selection->search, runs, key);
     AUTO_FREE bool *keep = mem_alloc_array(runs->runs.len, sizeof *keep);
     double number = browse_group_number(key, group);
     for (size_t i = 0; i < column.len; i++) {
         const char *text = column.values[i].text;
-        keep[i] = isnan(number) ? strcmp(text_or(text, ""), group) == 0
-                                : browse_group_number(key, text) == number;
+        keep[i] = text == NULL || group == NULL ? text == group
+                  : isnan(number)               ? strcmp(text, group) == 0
+                                  : browse_group_number(key, text) == number;
     }
     run_set_keep(runs, keep, true);
 }
@@ -186,15 +164,21 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
 {
     AUTO_SELECTION struct selection selection = selection_read(reader, args);
     struct search *search = &selection.search;
-    const char *group = read_group(args, &search->filter);
+    const struct filter_key group_key = browse_read_group_key(args);
+    AUTO_FREE char *grouped_by = group_key.name;
+    const char *group = NULL;
+    json_read_opt_str(args, "group", &group);
+    if (group != NULL && grouped_by == NULL) {
+        json_reader_fail(args, ERR_INVALID, "group: needs group_by");
+    }
     search_read_order(args, search);
-    bool flat = browse_read_flag(args, "flat");
-    selection.nested = browse_read_flag(args, "nested") && !flat
-                       && json_object_get(args->object, "group_by") == NULL
-                       && search->filter.clauses.len > 0;
+    bool flat = browse_read_flag(args, "flat") || grouped_by != NULL;
+    selection.nested =
+        browse_read_flag(args, "nested") && !flat && search->filter.clauses.len > 0;
     selection.top_level =
         selection.nested || (!flat && search->filter.clauses.len == 0);
-    search->repeats_apart |= !selection.top_level && search->parent == 0;
+    search->repeats_apart |= !selection.top_level && search->parent == 0
+                             && !filter_names_runs(&search->filter);
     selection.only_parents = browse_read_flag(args, "parents");
     AUTO_BROWSE_COLUMNS struct browse_columns columns = browse_read_columns(args);
     struct page range = browse_read_page(args);
@@ -202,8 +186,8 @@ json_t *query_tree(struct store_reader *reader, struct json_reader *args)
 
     json_t *result = json_object();
     AUTO_RUN_SET struct run_set runs = browse_cache_runs(reader, &selection);
-    if (group != NULL) {
-        keep_group(&selection, group, &runs);
+    if (grouped_by != NULL) {
+        keep_group(&selection, &group_key, group, &runs);
     }
     AUTO_SEARCH_PAGE struct search_page page = { .token = NULL };
     json_put_i64(result, "total", (int64_t)runs.runs.len);

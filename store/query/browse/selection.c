@@ -224,7 +224,7 @@ struct run_set selection_level(const struct selection *selection)
 struct run_set selection_runs(const struct selection *selection)
 {
     struct run_set set = selection_level(selection);
-    search_set_filter(selection->db, &selection->search, &set);
+    inherited_filter(selection->db, &selection->search, &set);
     return set;
 }
 
@@ -261,9 +261,9 @@ struct matches selection_matches(const struct selection *selection)
     struct matches matches = { .runs = selection_level(&whole) };
     matches.first_runs = repeated_trials_among(db, &matches.runs);
     whole.search.repeats_apart = false;
-    search_set_filter(db, &whole.search, &matches.runs);
+    inherited_filter(db, &whole.search, &matches.runs);
     whole.search.repeats_apart = true;
-    search_set_filter(db, &whole.search, &matches.first_runs);
+    inherited_filter(db, &whole.search, &matches.first_runs);
     struct map_u64 seen = { 0 };
     for (size_t i = 0; i < matches.runs.runs.len; i++) {
         uint64_t parent =

@@ -6,7 +6,7 @@
 #include <math.h>
 
 #include "base/base.h"
-#include "store/track/search.h"
+#include "store/query/results/run_results.h"
 
 /* An entry of the index of values is read several times as fast as one run is looked
  * up, but the index also has the experiment's other runs. */
@@ -92,15 +92,48 @@ static void drop_training_results(struct db *db,
     }
 }
 
-static void
-read_metric(struct db *db, const struct columns *columns, struct member_key *out)
+struct result_cells {
+    const struct columns *columns;
+    const struct run_set *runs;
+    double *values;
+};
+
+static void put_result(void *ctx, size_t position, double value)
 {
+    const struct result_cells *cells = ctx;
+    cells->values[columns_row_of_run(cells->columns, cells->runs->runs.ptr[position])] =
+        value;
+}
+
+/* A trial has the value that all other views show for it. */
+static void use_results(struct db *db,
+                        const struct members *members,
+                        const char *metric,
+                        double *values)
+{
+    const struct search search = { .parent = members->kind == SUBJECT_SWEEP
+                                                 ? members->key
+                                                 : 0 };
+    AUTO_RUN_SET struct run_set runs = { .span = 0 };
+    for (size_t i = 0; i < members->columns.rows; i++) {
+        vec_push(&runs.runs, members->columns.runs[i]);
+    }
+    run_set_seal(&runs);
+    results_overlay(db, &search, &runs, metric, put_result,
+                    &(struct result_cells){ &members->columns, &runs, values });
+}
+
+static void
+read_metric(struct db *db, const struct members *members, struct member_key *out)
+{
+    const struct columns *columns = &members->columns;
     AUTO_FREE double *values = mem_alloc_array(columns->rows + 1, sizeof *values);
     AUTO_FREE bool *found = mem_alloc_array(columns->rows + 1, sizeof *found);
     int64_t key = search_name(db, out->column.name);
     out->folds = mem_alloc_array(columns->rows + 1, sizeof *out->folds);
     out->searches = mem_alloc_array(columns->rows + 1, sizeof *out->searches);
     metric_read_last(db, columns, out->column.name, values, found);
+    use_results(db, members, out->column.name, values);
     for (size_t i = 0; i < columns->rows; i++) {
         if (!found[i] && key != 0) {
             struct parent_value parent = parent_value(db, columns->runs[i], key);
@@ -206,7 +239,7 @@ static const struct member_key *find_or_read(struct db *db,
     slot->field = key->field;
     slot->column.name = mem_strdup(name);
     if (key->entity == FILTER_METRIC) {
-        read_metric(db, &members->columns, slot);
+        read_metric(db, members, slot);
     } else {
         read_by_search(db, members, key, &slot->column);
     }

@@ -87,18 +87,35 @@ put_logged_params(const struct subject *subject, uint64_t run, json_t *trial)
     }
 }
 
+void put_latest(struct db *db, json_t *trial, uint64_t run, const char *metric)
+{
+    struct stmt *row = stmt_of(db, SQL_LATEST_OF_RUNNING, run);
+    bind_text(row, metric);
+    if (stmt_next(row)) {
+        json_t *latest = json_object();
+        put_col_f64(latest, "value", row, 0);
+        put_col_i64(latest, "step", row, 1);
+        json_put(trial, "latest", latest);
+        stmt_end(row);
+    }
+}
+
 static void put_value(struct subject *subject, size_t row, json_t *trial)
 {
     const struct columns *columns = subject_runs(subject);
+    struct db *db = &subject->reader->db;
+    if (columns->states[row] == TRIAL_RUNNING) {
+        put_latest(db, trial, columns->runs[row], subject->objective.metric);
+    }
     if (isnan(columns->values[row])) {
         return;
     }
     json_put_f64(trial, "value", columns->values[row]);
-    struct db *db = &subject->reader->db;
     int64_t key = search_name(db, subject->objective.metric);
     struct stmt *last = stmt_of(db, SQL_METRIC_OF_RUN, columns->runs[row]);
     bind_i64(last, key);
-    if (subject->objective.read == READ_LAST && stmt_next(last)) {
+    if (subject->objective.read == READ_LAST && stmt_next(last)
+        && (subject_is_logged(subject) || col_f64(last, 0) == columns->values[row])) {
         put_col_i64(trial, "step", last, 4);
     }
     stmt_end(last);
@@ -132,7 +149,7 @@ static void push_logged(struct subject *subject, size_t row, json_t *array)
 /* These describe the sweep's objective, not the chosen metric. */
 static void replace_value(struct subject *subject, size_t row, json_t *trial)
 {
-    static const char *const keys[] = { "value", "step", "values", "spread" };
+    static const char *const keys[] = { "value", "step", "values", "spread", "latest" };
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         IGNORE_ERR(json_object_del(trial, keys[i]), "it may be absent");
     }

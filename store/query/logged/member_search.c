@@ -275,8 +275,7 @@ members_search_page(struct subject *subject, const struct search *search, bool m
         uint64_t run = columns->runs[rows.ptr[at++]];
         subject_push_trial(subject, run, trials);
         if (metrics && json_array_size(trials) > i) {
-            put_metrics_ranked_by(subject->reader, json_array_get(trials, i), run,
-                                  subject->objective.metric);
+            put_metrics(subject->reader, json_array_get(trials, i), run);
         }
     }
     if (at > 0 && at < rows.len) {

@@ -54,12 +54,25 @@ static bool is_set_by_cell(const struct result_run *run,
            && value_list_find(&sweep->values, param) != NULL;
 }
 
+/* Abbreviated, and owned. NULL: unknown. */
+static char *read_commit(struct db *db, uint64_t run)
+{
+    struct stmt *row = stmt_of(db, SQL_TAG_ONE, run);
+    bind_text(row, "mlflow.source.git.commit");
+    char *commit = stmt_next(row) ? mem_printf("%.8s", col_text(row, 0)) : NULL;
+    stmt_end(row);
+    return commit;
+}
+
 /* What a trial's program has logged follows from its point, so it counts only if named.
  */
 void result_params_read(struct db *db,
                         struct run_table *results,
                         struct result_run *run)
 {
+    if (run->name != NULL) {
+        run->commit = read_commit(db, run->key);
+    }
     struct stmt *row = stmt_of(db, SQL_PARAMS_OF, run->key);
     while (stmt_next(row)) {
         struct result_param *param = run_table_param(results, col_text(row, 0));

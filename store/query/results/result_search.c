@@ -3,8 +3,21 @@
  * runs whose results differ from those are read one by one. */
 #include "store/query/results/run_results.h"
 
+#include "store/query/results/inherited.h"
+
 /* In a set of this size, every run is asked. */
 #define SMALL_SET_RUNS 1000
+
+bool filter_names_runs(const struct filter *filter)
+{
+    bool found = false;
+    for (size_t i = 0; i < filter->clauses.len; i++) {
+        const struct filter_clause *clause = &filter->clauses.ptr[i];
+        found |= clause->key.name == NULL && clause->key.field == FIELD_RUN_ID
+                 && (clause->op == FILTER_EQ || clause->op == FILTER_IN);
+    }
+    return found;
+}
 
 /* The runs with the metric whose result may not be their indexed value. */
 static struct run_set
@@ -74,7 +87,7 @@ has_exceptions(struct db *db, const struct search *search, const struct filter_k
 
 bool results_need_overlay(struct db *db, const struct search *search)
 {
-    bool found = false;
+    bool found = filter_inherits(db, &search->filter);
     for (size_t i = 0; i < search->filter.clauses.len && !found; i++) {
         found = has_exceptions(db, search, &search->filter.clauses.ptr[i].key);
     }
@@ -115,7 +128,7 @@ void results_search(struct db *db, struct search *search, struct search_page *pa
     }
     AUTO_RUN_SET struct run_set set = read_scope(db, search);
     search->overlay = results_overlay;
-    search_set_filter(db, search, &set);
+    inherited_filter(db, search, &set);
     size_t matches = set.runs.len;
     search_set_page(db, search, &set, (size_t)offset, NULL, page_out);
     if (offset + page_out->runs.len < matches) {

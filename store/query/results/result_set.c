@@ -89,12 +89,13 @@ static void choose_objective(struct result_set *set,
                 request->read);
     }
     set->read = objective_reads(&wanted);
+    set->reads_as_trials = of_file == NULL && request->read == NULL;
     set->key = search_name(db, text_or(choice->metric, ""));
     set->results.maximize = choice->goal == GOAL_MAX;
 }
 
-struct run_reading result_reading(const struct result_set *set,
-                                  const struct result_run *run)
+static struct run_reading result_reading(const struct result_set *set,
+                                         const struct result_run *run)
 {
     struct db *db = &set->reader->db;
     if (run->objective == NULL) {
@@ -106,6 +107,18 @@ struct run_reading result_reading(const struct result_set *set,
                "without one, its own applies");
     return (struct run_reading){ db, own.metric, search_name(db, own.metric),
                                  .read = objective_reads(&own) };
+}
+
+void result_metrics_each(const struct result_set *set,
+                         const struct result_run *run,
+                         run_metric_fn *visit,
+                         void *ctx)
+{
+    const struct run_reading reading = result_reading(set, run);
+    if (!set->reads_as_trials || run->repeat == 0
+        || !run_own_results_each(reading.db, run->key, 0, visit, ctx)) {
+        run_metrics_each(&reading, run, visit, ctx);
+    }
 }
 
 const char *result_set_criterion(const struct result_set *set)
@@ -173,6 +186,22 @@ static void judge_repeat(struct result_run *run, bool is_first, bool is_extra)
     run->rank = trial->rank;
 }
 
+static void take_value(void *ctx, const char *name, double value, bool is_at_step)
+{
+    UNUSED(name);
+    UNUSED(is_at_step);
+    *(double *)ctx = value;
+}
+
+static void read_value(const struct result_set *set, struct result_run *run)
+{
+    struct run_reading how = result_reading(set, run);
+    if (run_metric_read(how.db, run, how.key, how.read, &run->value)
+        && set->reads_as_trials) {
+        (void)run_own_results_each(how.db, run->key, how.key, take_value, &run->value);
+    }
+}
+
 static void read_trials(const struct result_set *set)
 {
     CLEANUP(map_u64_fini) struct map_u64 sweeps = { 0 };
@@ -205,8 +234,7 @@ static void read_trials(const struct result_set *set)
         }
         if (run->repeat > 0
             && (sweep == NULL || !is_as_in_file(set, sweep) || isnan(run->value))) {
-            struct run_reading how = result_reading(set, run);
-            (void)run_metric_read(how.db, run, how.key, how.read, &run->value);
+            read_value(set, run);
         }
     }
 }

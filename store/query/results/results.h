@@ -5,6 +5,7 @@
 #define STORE_QUERY_RESULTS_RESULTS_H
 
 #include "analysis/results/results.h"
+#include "store/query/results/run_results.h"
 #include "store/query/subject.h"
 
 /* The parameter that tells the trials of several sweeps apart. */
@@ -40,6 +41,7 @@ struct result_set {
     enum objective_read read; /* never READ_BEST */
     int64_t key;              /* of the chosen metric */
     const char *given_read;   /* the request's; it replaces those of the cells */
+    bool reads_as_trials;     /* the metric is no objective, and `read` is not given */
     bool has_objective;       /* that is no guess */
     bool objectives_differ; /* among the cells of the matrix, and none was requested */
     bool uses_own_objectives; /* … and no cell is a rival of another */
@@ -60,7 +62,7 @@ struct run_reading {
 
 /* Reads the runs, with their own parameters and their states. */
 void result_runs_read(struct result_set *set, const struct result_request *request);
-/* Adds a logged run's parameters, or those that a trial's sweep chose. */
+/* Adds a logged run's parameters and commit, or those that a trial's sweep chose. */
 void result_params_read(struct db *db,
                         struct run_table *results,
                         struct result_run *run);
@@ -72,8 +74,11 @@ struct result_set result_set_read(struct store_reader *reader,
                                   const struct result_request *request);
 /* The names of its metrics, the most likely objective first. New reference. */
 json_t *result_set_metrics(const struct result_set *set) MUST_USE;
-struct run_reading result_reading(const struct result_set *set,
-                                  const struct result_run *run);
+/* Visits the run's metrics, read at the steps that the set selects. */
+void result_metrics_each(const struct result_set *set,
+                         const struct result_run *run,
+                         run_metric_fn *visit,
+                         void *ctx);
 /* What configurations are selected by, for captions. */
 const char *result_set_criterion(const struct result_set *set);
 void result_set_fini(struct result_set *set);
@@ -81,11 +86,7 @@ void result_set_fini(struct result_set *set);
 
 /* ---- run_metrics.c ---- */
 
-struct run_point {
-    int64_t step;
-    double value;
-};
-typedef VEC(struct run_point) run_curve;
+typedef VEC(struct report_point) run_curve;
 
 /* In the order of the reports. The caller frees it. */
 run_curve run_curve_read(struct db *db, const struct result_run *run, int64_t key);
@@ -97,8 +98,6 @@ bool run_metric_read(struct db *db,
                      enum objective_read read,
                      double *value_out);
 
-/* `is_at_step` is false for the last value of a curve that lacks the selected step. */
-typedef void run_metric_fn(void *ctx, const char *name, double value, bool is_at_step);
 /* Visits each metric, read where the objective is. */
 void run_metrics_each(const struct run_reading *reading,
                       const struct result_run *run,
@@ -119,6 +118,8 @@ void result_names_print(const json_t *names, struct strbuf *out);
 
 /* Some of these runs, grouped into configurations. */
 struct run_table siblings_sample(struct db *db, const uint64_t *runs, size_t len);
+/* Whether some have equal parameters, but their names or commits keep them apart. */
+bool siblings_only_look_alike(struct db *db, const uint64_t *runs, size_t len);
 /* Whether they are alternatives to be ranked, and not folds, seeds or data splits. */
 bool siblings_are_rivals(struct db *db, const uint64_t *runs, size_t len);
 

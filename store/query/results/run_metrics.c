@@ -12,7 +12,9 @@ run_curve run_curve_read(struct db *db, const struct result_run *run, int64_t ke
     run_curve curve = { 0 };
     struct stmt *row = reports_stmt(db, run->key, key, run->repeat == 0, INT32_MAX);
     while (stmt_next(row)) {
-        vec_push(&curve, ((struct run_point){ col_i64(row, 0), col_f64(row, 1) }));
+        vec_push(&curve, ((struct report_point){ col_i64(row, 0), col_i64(row, 2),
+                                                 col_f64(row, 1) }));
+        reports_settle_last(curve.ptr, curve.len);
     }
     return curve;
 }
@@ -27,7 +29,7 @@ static double reduce(const run_curve *curve, enum objective_read read)
 {
     struct reducer reducer = { .len = 0 };
     for (size_t i = 0; i < curve->len; i++) {
-        reducer_add(&reducer, curve->ptr[i].step, curve->ptr[i].value);
+        reducer_add(&reducer, curve->ptr[i]);
     }
     return reducer_value(&reducer, read, NULL);
 }
@@ -64,6 +66,15 @@ struct position {
 };
 typedef VEC(struct position) position_list;
 
+static struct position position_of(const run_curve *curve, size_t index)
+{
+    struct position at = { .step = curve->ptr[index].step };
+    for (size_t i = 0; i < index; i++) {
+        at.rank += curve->ptr[i].step == at.step;
+    }
+    return at;
+}
+
 /* Spares reading the whole curve. */
 static bool is_at_likely_step(const struct run_reading *reading,
                               const struct result_run *run)
@@ -89,7 +100,7 @@ static position_list last_counted(const struct run_reading *reading,
     AUTO_VEC run_curve curve = run_curve_read(reading->db, run, reading->key);
     for (size_t i = curve.len; i-- > 0 && positions.len == 0;) {
         if (curve.ptr[i].value == run->value) {
-            vec_push(&positions, (struct position){ .step = curve.ptr[i].step });
+            vec_push(&positions, position_of(&curve, i));
         }
     }
     return positions;
@@ -114,11 +125,7 @@ static position_list selected_positions(const struct run_reading *reading,
     for (size_t i = 0; i < curve.len && curve.len > 1; i++) {
         if (window > 0 ? i + window >= curve.len
                        : positions.len == 0 && curve.ptr[i].value == extreme) {
-            struct position at = { .step = curve.ptr[i].step };
-            for (size_t k = 0; k < i; k++) {
-                at.rank += curve.ptr[k].step == at.step;
-            }
-            vec_push(&positions, at);
+            vec_push(&positions, position_of(&curve, i));
         }
     }
     return positions;

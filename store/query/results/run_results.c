@@ -27,7 +27,6 @@ struct result_source {
     char *metric;
     double value; /* of the trial, as the engine has combined it */
     bool uses_median;
-    const char *ranked_by; /* given; NULL: the objective */
 };
 
 static void source_fini(struct result_source *source)
@@ -44,13 +43,10 @@ read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out
         return false;
     }
     struct sweep_facts facts = db_sweep_facts(db, col_text(row, COL_TEXT));
-    bool reads_last =
-        out->ranked_by != NULL
-        && strcmp(out->ranked_by, text_or(col_text(row, COL_METRIC), "")) != 0;
     const struct objective objective = { .goal = col_i64(row, COL_MAXIMIZE) != 0
                                                      ? GOAL_MAX
                                                      : GOAL_MIN,
-                                         .read = reads_last ? READ_LAST : facts.read };
+                                         .read = facts.read };
     out->run = (struct result_run){ .key = run,
                                     .repeat = col_u32(row, COL_REPEAT),
                                     .has_children = col_i64(row, COL_HAS_REPEATS) != 0,
@@ -63,7 +59,7 @@ read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out
     /* A resumed trial may have points beyond its last step. */
     bool differs = even_so || out->run.has_children || facts.read != READ_LAST
                    || col_i64(row, COL_ATTEMPTS) > 1;
-    if (differs && facts.has_objective && !reads_last) {
+    if (differs && facts.has_objective) {
         out->reading.metric = out->metric = mem_strdup(col_text(row, COL_METRIC));
     }
     stmt_end(row);
@@ -89,7 +85,8 @@ static void add_value(void *ctx, const char *name, double value, bool is_at_step
     }
 }
 
-static void add_run(struct result_source *source, int64_t key, struct map_str *samples)
+static void
+visit_run(struct result_source *source, int64_t key, run_metric_fn *visit, void *ctx)
 {
     const struct run_reading *reading = &source->reading;
     if (isnan(source->run.value) && reading->metric != NULL) {
@@ -97,7 +94,18 @@ static void add_run(struct result_source *source, int64_t key, struct map_str *s
                               &source->run.value);
     }
     source->reading.only_key = key;
-    run_metrics_each(reading, &source->run, add_value, samples);
+    run_metrics_each(reading, &source->run, visit, ctx);
+}
+
+bool run_own_results_each(
+    struct db *db, uint64_t run, int64_t key, run_metric_fn *visit, void *ctx)
+{
+    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+    bool found = read_source(db, run, true, &source);
+    if (found) {
+        visit_run(&source, key, visit, ctx);
+    }
+    return found;
 }
 
 /* Returns whether any has finished. */
@@ -109,11 +117,7 @@ static bool add_finished_runs(const struct result_source *trial,
     bool found = false;
     struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial->run.key);
     for (; stmt_next(row); found = true) {
-        CLEANUP(source_fini)
-        struct result_source source = { .ranked_by = trial->ranked_by };
-        if (read_source(db, col_u64(row, 0), true, &source)) {
-            add_run(&source, key, samples);
-        }
+        (void)run_own_results_each(db, col_u64(row, 0), key, add_value, samples);
     }
     return found;
 }
@@ -124,13 +128,10 @@ static struct run_summary summarize(const sample *values, bool median)
     return runs_summarize(&rules, values->ptr, values->len);
 }
 
-static struct run_results read_results(struct db *db,
-                                       uint64_t run,
-                                       int64_t key,
-                                       enum repeats_view view,
-                                       const char *ranked_by)
+struct run_results
+run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
 {
-    CLEANUP(source_fini) struct result_source source = { .ranked_by = ranked_by };
+    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
     CLEANUP(map_str_fini) struct map_str samples = { 0 };
     if (!read_source(db, run, false, &source)) {
         return (struct run_results){ .read = READ_LAST };
@@ -142,7 +143,7 @@ static struct run_results read_results(struct db *db,
     bool is_combined = results.is_repeated && view == REPEATS_COMBINED
                        && add_finished_runs(&source, key, &samples);
     if (!is_combined) {
-        add_run(&source, key, &samples);
+        visit_run(&source, key, add_value, &samples);
     }
     const char *name = NULL;
     void *values = NULL;
@@ -158,12 +159,6 @@ static struct run_results read_results(struct db *db,
         mem_free(values);
     }
     return results;
-}
-
-struct run_results
-run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
-{
-    return read_results(db, run, key, view, NULL);
 }
 
 double
@@ -200,10 +195,7 @@ static void replace_metrics(const struct run_results *results, json_t *metrics)
     }
 }
 
-void put_metrics_ranked_by(struct store_reader *reader,
-                           json_t *object,
-                           uint64_t run,
-                           const char *ranked_by)
+void put_metrics(struct store_reader *reader, json_t *object, uint64_t run)
 {
     enum {
         COL_NAME,
@@ -223,13 +215,8 @@ void put_metrics_ranked_by(struct store_reader *reader,
         }
     }
     AUTO_RUN_RESULTS struct run_results results =
-        read_results(&reader->db, run, 0, REPEATS_COMBINED, ranked_by);
+        run_results_read(&reader->db, run, 0, REPEATS_COMBINED);
     replace_metrics(&results, metrics);
-}
-
-void put_metrics(struct store_reader *reader, json_t *object, uint64_t run)
-{
-    put_metrics_ranked_by(reader, object, run, NULL);
 }
 
 bool put_first_run(struct store_reader *reader, json_t *row, uint64_t run)
@@ -251,11 +238,10 @@ bool put_first_run(struct store_reader *reader, json_t *row, uint64_t run)
 void put_result_details(struct store_reader *reader,
                         json_t *trial,
                         uint64_t run,
-                        enum repeats_view view,
-                        const char *ranked_by)
+                        enum repeats_view view)
 {
     AUTO_RUN_RESULTS struct run_results results =
-        read_results(&reader->db, run, 0, view, ranked_by);
+        run_results_read(&reader->db, run, 0, view);
     replace_metrics(&results, json_object_get(trial, "metrics"));
     AUTO_JSON json_t *spreads = json_object();
     for (size_t i = 0; i < results.metrics.len; i++) {

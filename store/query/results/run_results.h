@@ -34,6 +34,11 @@ struct run_results {
 /* `key` selects one metric; 0: all. */
 struct run_results
 run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view);
+/* `is_at_step` is false for the last value of a curve that lacks the selected step. */
+typedef void run_metric_fn(void *ctx, const char *name, double value, bool is_at_step);
+/* Visits the results of a trial's first run or of a repeat. False for any other run. */
+bool run_own_results_each(
+    struct db *db, uint64_t run, int64_t key, run_metric_fn *visit, void *ctx);
 /* One metric of any run, read in another way than its objective says. */
 double
 run_result_reread(struct db *db, uint64_t run, int64_t key, enum objective_read read);
@@ -43,22 +48,17 @@ void run_results_fini(struct run_results *results);
 /* Turns the row of a repeated trial into that of its first run, with `repeat`. Returns
  * false for any other run. */
 bool put_first_run(struct store_reader *reader, json_t *row, uint64_t run);
-/* As put_metrics. A trial that is ranked by another metric than its objective has last
- * values. */
-void put_metrics_ranked_by(struct store_reader *reader,
-                           json_t *object,
-                           uint64_t run,
-                           const char *ranked_by);
 /* For `show`: replaces `metrics`, and adds `read`, `median` and `spreads` where they
- * apply. `ranked_by` may be NULL. */
+ * apply. */
 void put_result_details(struct store_reader *reader,
                         json_t *trial,
                         uint64_t run,
-                        enum repeats_view view,
-                        const char *ranked_by);
+                        enum repeats_view view);
 
 /* ---- result_search.c ---- */
 
+/* A repeated trial that is asked for by its id stands for all its runs. */
+bool filter_names_runs(const struct filter *filter);
 /* A search_overlay_fn that makes a search filter and sort by results. */
 void results_overlay(struct db *db,
                      const struct search *search,
@@ -66,7 +66,8 @@ void results_overlay(struct db *db,
                      const char *metric,
                      search_value_fn *visit,
                      void *ctx);
-/* Whether any of its metrics has results that are not last values. */
+/* Whether any of its metrics has results that are not last values, or filter_inherits.
+ */
 bool results_need_overlay(struct db *db, const struct search *search);
 /* As search_run, with that overlay. */
 void results_search(struct db *db, struct search *search, struct search_page *page_out);

@@ -115,7 +115,7 @@ static void keep_ascending(struct reading *r, run_curve *curve)
 }
 
 /* The first point at or after the step, or else the last. */
-static const struct run_point *point_from(const run_curve *curve, int64_t step)
+static const struct report_point *point_from(const run_curve *curve, int64_t step)
 {
     size_t low = 0;
     for (size_t high = curve->len - 1; low < high;) {
@@ -135,7 +135,7 @@ statistics_at(struct reading *r, const curve_list *curves, int64_t step)
 {
     struct statistics stats = { 0 };
     for (size_t i = 0; i < curves->len; i++) {
-        const struct run_point *at = point_from(&curves->ptr[i], step);
+        const struct report_point *at = point_from(&curves->ptr[i], step);
         double value = at->value;
         if (at->step != step) {
             value += (at[-1].value - value) * ((double)at->step - (double)step)
@@ -166,7 +166,7 @@ static void average_curves(struct reading *r, const curve_list *curves, json_t *
     if (from > to) {
         return;
     }
-    const struct run_point *first = point_from(longest, from);
+    const struct report_point *first = point_from(longest, from);
     size_t steps = (size_t)(point_from(longest, to) - first) + 1;
     AUTO_FREE double *means = mem_alloc_array(steps, sizeof *means);
     AUTO_FREE double *deviations = mem_alloc_array(steps, sizeof *deviations);

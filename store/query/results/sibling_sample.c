@@ -7,11 +7,12 @@
 #define FIRST_SIBLINGS 24
 #define LAST_SIBLINGS  8
 
-struct run_table siblings_sample(struct db *db, const uint64_t *runs, size_t len)
+static struct run_table
+read_siblings(struct db *db, const uint64_t *runs, size_t len, size_t first)
 {
     struct run_table results = { .has_over = false };
     for (size_t i = 0; i < len; i++) {
-        if (i >= FIRST_SIBLINGS && i + LAST_SIBLINGS < len) {
+        if (i >= first && i + LAST_SIBLINGS < len) {
             continue;
         }
         struct result_run *run = run_table_add_run(&results, NULL);
@@ -24,6 +25,19 @@ struct run_table siblings_sample(struct db *db, const uint64_t *runs, size_t len
     }
     run_table_group(&results);
     return results;
+}
+
+struct run_table siblings_sample(struct db *db, const uint64_t *runs, size_t len)
+{
+    return read_siblings(db, runs, len, FIRST_SIBLINGS);
+}
+
+bool siblings_only_look_alike(struct db *db, const uint64_t *runs, size_t len)
+{
+    AUTO_RUN_TABLE struct run_table all = read_siblings(db, runs, len, len);
+    const struct result_param *name = run_table_param(&all, RESULT_RUN_NAME);
+    const struct result_param *commit = run_table_param(&all, RESULT_COMMIT);
+    return name->values.len + commit->values.len > 0;
 }
 
 static bool runs_are_splits(struct db *db, const uint64_t *runs, size_t len)

@@ -114,8 +114,7 @@ static void put_results(struct result_table *table, struct table_cell *cell)
                                        ? identify_seed(&table->set.reader->db, run)
                                        : NULL;
             own.seed = seed;
-            const struct run_reading reading = result_reading(&table->set, run);
-            run_metrics_each(&reading, run, measure_metric, &own);
+            result_metrics_each(&table->set, run, measure_metric, &own);
             /* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers */
             vec_push(&cell->runs, best->runs.ptr[i]);
         }
@@ -124,8 +123,7 @@ static void put_results(struct result_table *table, struct table_cell *cell)
         const struct result_run *parent = best->runs.ptr[i]->parent;
         if (parent != NULL && parent->name != NULL && !parent->has_rivals_below
             && (i == 0 || parent != best->runs.ptr[i - 1]->parent)) {
-            const struct run_reading reading = result_reading(&table->set, parent);
-            run_metrics_each(&reading, parent, measure_metric, &of_parents);
+            result_metrics_each(&table->set, parent, measure_metric, &of_parents);
         }
     }
     put_statistics(&own, json_object_get(row, "metrics"));

@@ -9,6 +9,7 @@
 #include "base/sort.h"
 #include "core/spec/table_options.h"
 
+#define TYPED_DIGITS_MAX 10
 /* Significant digits of a mean: without a spread, and at most. */
 #define DIGITS_USUAL  4
 #define DIGITS_MAX    8
@@ -92,7 +93,16 @@ static json_t *text_entry(const char *text)
 json_t *table_label_entry(const struct result_table *table,
                           const struct result_value *label)
 {
-    return text_entry(label != NULL ? table_name(table, label->text) : TABLE_EMPTY);
+    const char *text = label != NULL ? table_name(table, label->text) : TABLE_EMPTY;
+    /* Nobody has typed a fraction with so many digits. */
+    if (label != NULL && text == label->text && !label->is_listed
+        && isfinite(label->number) && strlen(text) > TYPED_DIGITS_MAX
+        && strchr(text, '.') != NULL) {
+        AUTO_FREE char *rounded =
+            mem_printf("%.*g", fabs(label->number) < 1e4 ? 4 : 6, label->number);
+        return text_entry(rounded);
+    }
+    return text_entry(text);
 }
 
 static json_t *metric_entry(const struct result_table *table,

@@ -80,6 +80,15 @@ print_names(const struct result_table *table, const json_t *names, struct strbuf
     result_names_print(shown, out);
 }
 
+static bool objectives_select_steps(const struct result_set *set)
+{
+    bool found = false;
+    for (size_t i = 0; i < set->sweeps.len; i++) {
+        found |= set->sweeps.ptr[i].objective.read != READ_LAST;
+    }
+    return found;
+}
+
 static char *make_caption(const struct result_table *table, const struct survey *survey)
 {
     const struct result_set *set = &table->set;
@@ -96,7 +105,8 @@ static char *make_caption(const struct result_table *table, const struct survey 
         strbuf_adds(&text, ", without the first run");
     }
     enum objective_read read = set->uses_own_objectives ? READ_LAST : set->read;
-    if (set->uses_own_objectives && (set->read == READ_MIN || set->read == READ_MAX)) {
+    if ((set->uses_own_objectives && (set->read == READ_MIN || set->read == READ_MAX))
+        || (set->reads_as_trials && objectives_select_steps(set))) {
         strbuf_adds(&text, ", at the step that each objective selects");
     } else if (read == READ_MIN || read == READ_MAX) {
         strbuf_addf(&text, ", at the step of the %s %s",

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* repeat_metrics.c – combines the metrics of a trial's runs. */
-#include "store/repeat_metrics.h"
+/* stored_results.c – writes the means of repeats, and the values at selected steps. */
+#include "store/stored_results.h"
 
 #include "base/json.h"
 #include "core/repeat.h"
+#include "store/query/results/run_results.h"
 
 static void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics)
 {
@@ -48,16 +49,32 @@ void repeat_metrics_write(struct db *db, uint64_t run)
     }
 }
 
-void repeat_metrics_repair(struct db *db)
+struct selected_run {
+    struct db *db;
+    uint64_t key;
+};
+
+static void put_selected(void *ctx, const char *name, double value, bool is_at_step)
 {
-    if (stmt_u64(stmt_use(db, SQL_REPEATS_UNREPAIRED)) == 0) {
-        return;
-    }
-    stmt_do(stmt_use(db, SQL_BEGIN));
-    struct stmt *row = stmt_use(db, SQL_REPEATS_UNREPAIRED);
-    while (stmt_next(row)) {
+    UNUSED(is_at_step);
+    const struct selected_run *run = ctx;
+    struct stmt *stmt = stmt_of(run->db, SQL_SELECTED_PUT, run->key);
+    bind_text(stmt, name);
+    bind_f64(stmt, value);
+    stmt_do(stmt);
+}
+
+void selected_values_write(struct db *db, uint64_t run)
+{
+    stmt_do(stmt_of(db, SQL_SELECTED_CLEAR, run));
+    (void)run_own_results_each(db, run, 0, put_selected,
+                               &(struct selected_run){ db, run });
+}
+
+void results_fill(struct db *db)
+{
+    for (struct stmt *row = stmt_use(db, SQL_FINISHED_RUNS); stmt_next(row);) {
         repeat_metrics_write(db, col_u64(row, 0));
+        selected_values_write(db, col_u64(row, 0));
     }
-    stmt_do(stmt_use(db, SQL_REPEATS_REPAIRED));
-    stmt_do(stmt_use(db, SQL_COMMIT));
 }
