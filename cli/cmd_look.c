@@ -59,6 +59,7 @@ static const struct table_column trial_columns[] = {
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "phase", "phase", OUTPUT_TEXT, TABLE_PLAIN },
     { "value", "value", OUTPUT_TEXT, TABLE_PLAIN },
+    { "latest", "latest", OUTPUT_TEXT, TABLE_KEY },
     { "values.*", "", OUTPUT_TEXT, TABLE_PLAIN },
     TRIAL_COLUMNS,
 };
@@ -96,6 +97,7 @@ static const struct table_column logged_columns[] = {
     { "state", "state", OUTPUT_TEXT, TABLE_PLAIN },
     { "cause", "cause", OUTPUT_TEXT, TABLE_LONG },
     { "value", "value", OUTPUT_TEXT, TABLE_KEY },
+    { "latest", "latest", OUTPUT_TEXT, TABLE_KEY },
     { "expected", "expected", OUTPUT_TEXT, TABLE_KEY },
     { "distance", "gap", OUTPUT_TEXT, TABLE_PLAIN },
     { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
@@ -431,6 +433,20 @@ static enum err_code read_trials(const struct sweep_listing *self,
     return code == ERR_OK ? pages_all(&pages, rows_out, err) : code;
 }
 
+/* That order is slower than the usual one, and an older coordinator refuses it. */
+static void list_running_first(struct pages *pages)
+{
+    AUTO_JSON json_t *args = json_copy(pages->args);
+    AUTO_JSON json_t *found = NULL;
+    json_put_str(args, "filter", "state = 'running'");
+    json_put_str(args, "order_by", RUNNING_FIRST ", number");
+    json_put_i64(args, "max_results", 1);
+    if (look_query(pages->look, pages->verb, args, &found, NULL) == ERR_OK
+        && json_array_size(json_object_get(found, pages->member)) > 0) {
+        json_copy_member(args, "order_by", pages->args, "order_by");
+    }
+}
+
 static int print_trials(const struct sweep_listing *self, const char *sweep)
 {
     AUTO_PAGES struct pages pages = { .look = NULL };
@@ -438,6 +454,9 @@ static int print_trials(const struct sweep_listing *self, const char *sweep)
     struct err err = { 0 };
     if (find_trials(self, sweep, &pages, &err) != ERR_OK) {
         return output_fail(&err);
+    }
+    if (pages.for_people && !opt_given(self->opts, OPT_ORDER_BY)) {
+        list_running_first(&pages);
     }
     list.next = list_next_page;
     list.ctx = &pages;
@@ -642,9 +661,11 @@ static int best_found(const struct opts *opts, const json_t *args)
         }
         return status;
     }
-    output_object(best, format, &out);
     if (format == OUTPUT_TABLE) {
+        best_trial_print(look, args, best, &out);
         schedule_print(best, &out);
+    } else {
+        output_object(best, format, &out);
     }
     int status = output_flush_as(&out, format);
     if (format == OUTPUT_TABLE) {

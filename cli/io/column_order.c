@@ -46,6 +46,7 @@ static const struct {
     { "run_id", "study_number" },
     { "trials", "checkpoint_size" },
     { "run_id", "continues" },
+    { "run_id", "latest" },
 };
 
 /* These were added to runs, in whichever list or export they appear. */

@@ -39,8 +39,20 @@ static void show_sweep(json_t *sweep, const char *instead)
     json_put_i64(counts, "running", 0);
 }
 
+void latest_show(json_t *row)
+{
+    const json_t *latest = json_object_get(row, "latest");
+    if (json_is_object(latest) && json_object_get(row, "run_id") != NULL) {
+        AUTO_STRBUF struct strbuf text = STRBUF_INIT(OUTPUT_TEXT_BYTES_MAX);
+        output_cell(json_object_get(latest, "value"), &text);
+        strbuf_addf(&text, " at step %lld", (long long)json_int(latest, "step"));
+        json_put_str(row, "latest", strbuf_cstr(&text));
+    }
+}
+
 static void show_row(json_t *row)
 {
+    latest_show(row);
     show_excluded(row);
     if (json_flag(row, "deleted")) {
         json_put_str(row, "state", "deleted");

@@ -19,4 +19,8 @@ char *interrupted_next(const struct where *where, const json_t *sweep) MUST_USE;
 /* Prints that no process is running this sweep, and the command that resumes it. */
 void interrupted_say(const struct where *where, const char *ref);
 
+/* Replaces `latest` of a running trial by "0.81 at step 7", as interrupted_show does.
+ */
+void latest_show(json_t *row);
+
 #endif

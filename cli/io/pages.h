@@ -56,4 +56,7 @@ bool pages_more(const struct pages *pages);
 enum err_code
 pages_all(struct pages *pages, json_t **rows_out, struct err *err) MUST_USE;
 
+/* The beginning of an order. */
+#define RUNNING_FIRST "running desc"
+
 #endif

@@ -100,8 +100,9 @@ static int cmd_table(const struct opts *opts)
         (is_latex ? table_text_latex : table_text_markdown)(table, &out);
         return output_flush(&out);
     }
-    table_text_plain(
-        table, output_stdout_is_tty() && environ_nonempty("NO_COLOR") == NULL, &out);
+    table_text_plain(table,
+                     output_stdout_is_tty() && environ_nonempty("NO_COLOR") == NULL,
+                     output_width(), &out);
     return output_flush_colours(&out);
 }
 

@@ -2,10 +2,11 @@
 /* final_table.c – the table with which a comparison ends. */
 #include "cli/tables/table_text.h"
 
-#include "base/base.h"
 #include "base/json_reader.h"
 #include "base/shell_word.h"
 #include "cli/io/io.h"
+#include "cli/term/term.h"
+#include "cli/term/term.h"
 #include "client/connection/where.h"
 
 #define ROWS_MAX 20
@@ -53,7 +54,7 @@ void final_table_add(struct look *look,
     }
     if (table != NULL && json_int(table, "total") <= ROWS_MAX) {
         strbuf_adds(out, out->len > 0 ? "\n" : "");
-        table_text_plain(table, false, out);
+        table_text_plain(table, false, output_width(), out);
     }
     strbuf_adds(out, "table: winnow table ");
     shell_word_add(ref, " ", out);

@@ -21,6 +21,7 @@ struct printer {
     struct style style;
     const json_t *groups;
     size_t columns, *widths;
+    size_t kept, hidden; /* rows have the first columns, and skip the next ones */
     struct strbuf *out;
 };
 
@@ -148,7 +149,7 @@ static void printer_fini(struct printer *p)
 static void add_rows(const struct printer *p, const char *rule)
 {
     for (size_t i = 0; row_at(p, i) != NULL; i++) {
-        for (size_t k = 0; k < p->columns; k++) {
+        for (size_t k = 0; k < p->columns; k += k + 1 == p->kept ? p->hidden + 1 : 1) {
             strbuf_adds(p->out, k == 0 ? p->style.start : p->style.between);
             size_t width =
                 add_entry(&p->style, json_array_get(row_at(p, i), k), p->out);
@@ -218,21 +219,62 @@ static void add_latex_groups(const struct printer *p)
     }
 }
 
-void table_text_plain(const json_t *table, bool has_bold, struct strbuf *out)
+static size_t width_of(const struct printer *p, size_t first, size_t end)
 {
-    const struct style style = { escape_nothing,
-                                 "",
-                                 "   ",
-                                 "",
-                                 { has_bold ? "\033[1m" : "",
-                                   has_bold ? "\033[0m" : "" },
-                                 false,
-                                 true };
+    size_t width = 0;
+    for (size_t k = first; k < end; k++) {
+        width += p->widths[k] + strlen(p->style.between);
+    }
+    return width;
+}
+
+/* One block of columns after the other, each beginning with the labels of the rows, or
+ * with the first if they are wide. */
+static void add_blocks(struct printer *p, size_t room)
+{
+    size_t columns = p->columns;
+    size_t labels = (size_t)json_int(p->table, "labels");
+    p->kept = labels > 0 && labels < columns && width_of(p, 0, labels) <= room / 2
+                  ? labels
+                  : 1;
+    for (size_t first = p->kept; first < columns; first = p->columns) {
+        p->hidden = first - p->kept;
+        p->columns = first + 1;
+        while (p->columns < columns
+               && width_of(p, 0, p->kept) + width_of(p, first, p->columns + 1)
+                      <= room) {
+            p->columns++;
+        }
+        strbuf_adds(p->out, p->hidden > 0 ? "\n" : "");
+        add_rows(p, "");
+    }
+}
+
+void table_text_plain(const json_t *table,
+                      bool has_bold,
+                      size_t width,
+                      struct strbuf *out)
+{
+    struct style style = { escape_nothing,
+                           "",
+                           "   ",
+                           "",
+                           { has_bold ? "\033[1m" : "", has_bold ? "\033[0m" : "" },
+                           false,
+                           true };
     CLEANUP(printer_fini) struct printer p = printer_begin(table, style, out);
     add_caption(&p);
     strbuf_addc(out, '\n');
-    add_plain_groups(&p);
-    add_rows(&p, "");
+    if (width == 0 || p.columns < 2
+        || width_of(&p, 0, p.columns) <= width + strlen(style.between)) {
+        add_plain_groups(&p);
+        add_rows(&p, "");
+    } else {
+        style.between = "  ";
+        style.has_groups = false;
+        CLEANUP(printer_fini) struct printer narrow = printer_begin(table, style, out);
+        add_blocks(&narrow, width + strlen(style.between));
+    }
     add_notes(&p, "", "\n");
 }
 

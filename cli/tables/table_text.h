@@ -6,8 +6,11 @@
 
 #include "base/json.h"
 
-/* `has_bold`: with the terminal's escape sequences. */
-void table_text_plain(const json_t *table, bool has_bold, struct strbuf *out);
+/* `has_bold`: with the terminal's escape sequences. `width`: of the screen; 0: none. */
+void table_text_plain(const json_t *table,
+                      bool has_bold,
+                      size_t width,
+                      struct strbuf *out);
 void table_text_markdown(const json_t *table, struct strbuf *out);
 void table_text_latex(const json_t *table, struct strbuf *out);
 

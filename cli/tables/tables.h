@@ -17,6 +17,15 @@
         path, path, OUTPUT_TEXT                                                        \
     }
 
+/* ---- best_trial.c ---- */
+
+/* Appends one trial of a response to `best` with these arguments: its objective, its
+ * parameters, its other results, and then the rest. */
+void best_trial_print(struct look *look,
+                      const json_t *args,
+                      const json_t *best,
+                      struct strbuf *out);
+
 /* ---- descendants.c: the options --descendants and --depth of `show` and `export`. */
 
 #define DESCENDANTS_OPTIONS OPT_DESCENDANTS, OPT_DEPTH

@@ -10,6 +10,7 @@
 #include "base/sys/clock.h"
 #include "cli/io/interrupted.h"
 #include "cli/io/listing.h"
+#include "cli/io/pages.h"
 #include "client/connection/client.h"
 #include "client/launch/launch.h"
 #include "core/cause.h"
@@ -206,6 +207,15 @@ static enum err_code search(struct top_fetch *fetch,
     json_put_optional(args, "filter", request->filter);
     json_put_optional(args, "order_by", request->order);
     json_put_optional(args, "page_token", request->token);
+    enum err_code code =
+        look_query(fetch->look, "search_trials", args, &out->page, &out->error);
+    if (code == ERR_OK
+        || !text_has_head(text_or(request->order, ""), RUNNING_FIRST, ',')) {
+        return code;
+    }
+    /* An older coordinator lacks that key. */
+    out->error = (struct err){ 0 };
+    json_put_str(args, "order_by", request->order + strlen(RUNNING_FIRST ","));
     return look_query(fetch->look, "search_trials", args, &out->page, &out->error);
 }
 

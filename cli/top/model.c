@@ -3,6 +3,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "cli/io/pages.h"
 
 /* Of a filter or an order that is being typed. */
 #define TYPED_BYTES_MAX ((size_t)4096)
@@ -17,7 +18,7 @@ static const struct sort {
     const char *name;
     const char *order;
 } sorts[] = {
-    { "newest first", "start_time desc" },
+    { "running and newest first", RUNNING_FIRST ", start_time desc" },
     { "best first", "best" },
     { "oldest first", "number" },
     { "by state", "state, start_time desc" },

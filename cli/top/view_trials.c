@@ -3,6 +3,7 @@
 #include "cli/top/internal.h"
 
 #include "base/json_reader.h"
+#include "cli/io/interrupted.h"
 
 #define CELL_BYTES_MAX ((size_t)4096)
 
@@ -10,6 +11,7 @@ static const struct table_column columns[] = {
     { "number", "trial", OUTPUT_TEXT, TABLE_KEY },
     { "phase", "state", OUTPUT_TEXT, TABLE_PLAIN },
     { "value", "value", OUTPUT_TEXT, TABLE_PLAIN },
+    { "latest", "latest", OUTPUT_TEXT, TABLE_PLAIN },
     { "time", "time", OUTPUT_TEXT, TABLE_PLAIN },
     { "params.*", "", OUTPUT_TEXT, TABLE_PLAIN },
     { "agent", "agent", OUTPUT_TEXT, TABLE_PLAIN },
@@ -46,14 +48,15 @@ enum style top_state_style(const char *state)
     return STYLE_FAINT;
 }
 
-/* Copies of the trials with the computed columns. New reference. */
-static json_t *make_rows(const struct top_model *model, int64_t now_ms)
+/* Copies of the first trials with the computed columns. New reference. */
+static json_t *make_rows(const struct top_model *model, int64_t now_ms, size_t most)
 {
     json_t *rows = json_array();
-    for (size_t i = 0; i < json_array_size(model->trials); i++) {
+    for (size_t i = 0; i < json_array_size(model->trials) && i < most; i++) {
         AUTO_STRBUF struct strbuf time = STRBUF_INIT(CELL_BYTES_MAX);
         json_t *row = json_copy(json_array_get(model->trials, i));
         top_time_text(row, now_ms, &time);
+        latest_show(row);
         json_put_str(row, "time", strbuf_cstr(&time));
         if (json_text(row, "phase")[0] == '\0') {
             json_put_str(row, "phase", json_text(row, "state"));
@@ -111,7 +114,7 @@ void top_view_trials(const struct top_model *model,
                      int rows,
                      struct canvas *out)
 {
-    AUTO_JSON json_t *trials = make_rows(model, now_ms);
+    AUTO_JSON json_t *trials = make_rows(model, now_ms, (size_t)rows);
     AUTO_STRBUF struct strbuf omitted = STRBUF_INIT(CELL_BYTES_MAX);
     AUTO_TABLE struct table table = { .columns = columns,
                                       .columns_len = ARRAY_LEN(columns),
