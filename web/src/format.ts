@@ -95,6 +95,11 @@ export function spread(mean: number | string | null | undefined,
     .filter((text) => text !== "").join(" ± ");
 }
 
+/** "+0.0123", "-4" or "±0". */
+export function difference(number: number): string {
+  return (number > 0 ? "+" : number < 0 ? "" : "±") + format(number, 3);
+}
+
 /** "0.71 ± 0.25 (mean of 3)", as in the terminal. */
 export function meanText(parent: FoldMean): string {
   const failed = parent.failed_folds === undefined ? "" : `, ${parent.failed_folds} failed`;

@@ -43,6 +43,8 @@ export interface Run {
   children: number;
   /** It is a trial whose children are its further runs. */
   repeated?: boolean;
+  /** 1: the row has the id of such a trial, but the results of its first run. */
+  repeat?: number;
   best?: BestChild;
   /** Only in a filtered tree. */
   matches?: boolean;

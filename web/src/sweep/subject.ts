@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The subject of the sweep page: a sweep, a logged run with children, or an experiment. The members
 // of all three are called trials in the code, and logged ones are called runs on the page.
-import { address, linkTo } from "../address";
+import { address, field, linkTo } from "../address";
 import { useAnswer, useChanges, useSteps } from "../answer";
 import type { Answer } from "../answer";
 import { get } from "../api";
@@ -121,6 +121,8 @@ export async function openTrial(subject: Subject, number: number): Promise<void>
     : trialLink(subject, trial);
 }
 
+/** It takes the baseline along. */
 export function compareLink(runs: string[]): string {
-  return linkTo(["compare"], { runs: runs.join(",") });
+  const baseline = field("baseline");
+  return linkTo(["compare"], { runs: runs.join(","), ...baseline === "" ? {} : { baseline } });
 }
