@@ -52,9 +52,19 @@ export function linkWith(fields: Record<string, string>): string {
 }
 
 /** Changes fields of the present view; "" removes one. Does not add to the history. */
-export function choose(fields: Record<string, string>): void {
+export function replaceFields(fields: Record<string, string>): void {
   history.replaceState(history.state, "", linkWith(fields));
   address.value = read();
+}
+
+export const choiceListeners = new Set<(fields: Record<string, string>) => void>();
+
+/** As `replaceFields`, for a change that the user makes. */
+export function choose(fields: Record<string, string>): void {
+  replaceFields(fields);
+  for (const listener of choiceListeners) {
+    listener(fields);
+  }
 }
 
 /** A field of the present view; "" if it is absent. */

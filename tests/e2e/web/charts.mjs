@@ -6,9 +6,8 @@ import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
 import { before, test } from "node:test";
-import { isDeepStrictEqual } from "node:util";
-import { assertAccessible, background, directory, HOSTILE, logRun, open, page, saved, settled,
-  setUp, track, url, winnow } from "./harness.mjs";
+import { assertAccessible, background, directory, eventually, HOSTILE, logRun, open, page, saved,
+  settled, setUp, track, url, winnow } from "./harness.mjs";
 
 // At step S, the loss is 100 * lr + seed - S.
 const SWEEP = `sweep: 1
@@ -20,7 +19,6 @@ search: {sampler: grid}
 run: {parallel: 2, resources: {cpus: 0}}
 `;
 const SEEDS = [0, 2, 7];
-const PATIENCE_MS = 30_000;
 
 const range = (length, of = (i) => i) => Array.from({ length }, (_, i) => of(i));
 /** run-0 has the best result, and run-7 the lowest minimum. Steps are 0 to 10. */
@@ -65,17 +63,6 @@ const shown = texts(".run-list li:has(:checked) > button");
 const cellsOf = (scope) => scope.locator("tr").evaluateAll((rows) =>
   rows.map((row) => [...row.cells].map((cell) => cell.textContent.trim())));
 const pixels = (name) => chart(name).locator("canvas").evaluate((canvas) => canvas.toDataURL());
-
-/** Reads until the page shows what is expected. */
-async function eventually(read, expected) {
-  const deadline = Date.now() + PATIENCE_MS;
-  let actual = await read();
-  while (!isDeepStrictEqual(actual, expected) && Date.now() < deadline) {
-    await page.evaluate(() => new Promise(requestAnimationFrame));
-    actual = await read();
-  }
-  assert.deepEqual(actual, expected);
-}
 
 async function openCharts(fields = "") {
   await open(`experiments/${experiment}/charts?${fields}`);

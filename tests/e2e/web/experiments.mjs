@@ -212,7 +212,7 @@ test("chosen columns are remembered", async () => {
   await page.getByRole("dialog").getByLabel("lr", { exact: true }).uncheck();
   await page.getByLabel("Search names").fill("dat");
   await page.getByRole("dialog").getByLabel("data", { exact: true }).check();
-  await open(`experiments/${experiments.speech}?flat=1`);
+  await open(`experiments/${experiments.speech}?flat=1`, { remembered: true });
   await link("trial-23").waitFor();
   assert.equal((await column("data"))[0], "cifar");
   assert.equal(await column("lr"), undefined);

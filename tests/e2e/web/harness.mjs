@@ -10,11 +10,13 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after } from "node:test";
+import { isDeepStrictEqual } from "node:util";
 import { chromium } from "playwright-core";
 
 const WINNOW = process.env.WINNOW;
 /** Only catches hangs. */
 export const TIMEOUT_MS = 240_000;
+const PATIENCE_MS = 30_000;
 /** Sets `window.broken` if it is ever taken for HTML. */
 export const HOSTILE = "<img src=x onerror=window.broken=1>";
 
@@ -108,11 +110,15 @@ after(async () => {
 });
 
 /** Opens the view at `#/path` with no state left from the previous one. Loading the scripts again
- * would cost more than most tests, so a page that has them only unmounts its view. */
-export async function open(path) {
+ * would cost more than most tests, so a page that has them only unmounts its view. With
+ * `remembered`, the browser keeps the settings that the page has stored. */
+export async function open(path, { remembered = false } = {}) {
   if (!page.url().startsWith(url)) {
     await page.goto(`${url}/#/${path}`);
     return;
+  }
+  if (!remembered) {
+    await page.evaluate(() => localStorage.clear());
   }
   await page.evaluate(async (hashes) => {
     for (const hash of hashes) {
@@ -140,6 +146,17 @@ export async function settled() {
     const busy = await page.evaluate(isBusy);
     idle = busy || pendingRequests.size > 0 ? 0 : idle + 1;
   }
+}
+
+/** Reads until the page shows what is expected. */
+export async function eventually(read, expected) {
+  const deadline = Date.now() + PATIENCE_MS;
+  let actual = await read();
+  while (!isDeepStrictEqual(actual, expected) && Date.now() < deadline) {
+    await page.evaluate(() => new Promise(requestAnimationFrame));
+    actual = await read();
+  }
+  assert.deepEqual(actual, expected);
 }
 
 /** Sends a request to MLflow's REST API and returns the response, which must be a success. */

@@ -2,6 +2,7 @@
 // One chart: a metric and those that were added to it, for all shown lines.
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
+import { PIN_ICON } from "../compare/baseline";
 import { own } from "../experiments/keys";
 import { Popover } from "../experiments/popover";
 import { count } from "../format";
@@ -17,14 +18,16 @@ import type { RunCurve } from "./points";
 import { Bars, Readout } from "./readout";
 import type { Line } from "./runs";
 import { isStepless, meanTrace, traceOf } from "./traces";
-import { namesIn, setZoom, toggleName, xAxis, xMetric, zoomOf } from "./view";
+import { ignoresAllOutliers, ignoresOutliers, namesIn, setZoom, toggleName, xAxis, xMetric, zoomOf }
+  from "./view";
 
 const HEIGHT = 190;
 const ENLARGED_HEIGHT = 460;
 /** Tell a chart's metrics apart while colours stand for runs. */
 const DASHES = [[], [6, 3], [2, 3], [9, 3, 2, 3]];
+const BASELINE_DASH = [10, 5];
 
-const ICONS = { pin: "M6 2h4M6.5 2v4.5L4 9.5h8L9.5 6.5V2M8 9.5V14",
+const ICONS = { pin: PIN_ICON,
   big: "M9.5 2.5h4v4M13.5 2.5 9 7M6.5 13.5h-4v-4M2.5 13.5 7 9" };
 
 export interface ShownLine extends Line {
@@ -57,7 +60,8 @@ function tracesOf(curves: Curves, metrics: string[], { lines, smoothing }: Share
     return trace === undefined ? [] : [{ ...trace, dimmed: line.dimmed,
       label: byMetric ? metric : metrics.length > 1 ? `${line.label}, ${metric}` : line.label,
       color: byMetric ? seriesColor(i) : line.color,
-      dash: byMetric ? [] : DASHES[i % DASHES.length] ?? [] }];
+      dash: byMetric ? [] : line.isBaseline === true && i === 0 ? BASELINE_DASH
+        : DASHES[i % DASHES.length] ?? [] }];
   }));
 }
 
@@ -112,7 +116,7 @@ function Menu({ metrics, shared, picture }:
             toggleName(`with.${metric}`, name);
           }}>Remove {name}</button>
         ))}
-        <button aria-pressed={namesIn("trim").includes(metric)} onClick={() => {
+        <button aria-pressed={ignoresOutliers(metric)} onClick={() => {
           toggleName("trim", metric);
           close();
         }}>Ignore outliers</button>
@@ -127,6 +131,7 @@ function Lines({ picture, metric, height, smoothed }:
 { picture: Picture; metric: string; height: number; smoothed: boolean }): JSX.Element {
   const [at, setAt] = useState<{ x: number; right: boolean }>();
   const { title, xTitle, traces, log, zoom } = picture;
+  const chosen = zoomOf(metric);
   return (
     <div class="chart-area">
       <Plot {...{ traces, log, zoom, height }} wholeSteps={xAxis() === "step"} onCursor={setAt}
@@ -134,15 +139,12 @@ function Lines({ picture, metric, height, smoothed }:
         onZoom={(next) => {
           // The range that ignores outliers follows the zoom, and is not part of it.
           setZoom(metric, next.y === undefined || next.y !== zoom.y ? next
-            : { ...zoomOf(metric), ...next.x && { x: next.x } });
+            : { ...chosen, ...next.x && { x: next.x } });
         }} />
       <span class="axis-title quiet" aria-hidden="true">{xTitle}</span>
       {at === undefined ? null : <Readout {...{ traces, at, xTitle, smoothed }} />}
-      {(zoom.x ?? zoom.y) === undefined ? null : <button class="reset" onClick={() => {
+      {(chosen.x ?? chosen.y) === undefined ? null : <button class="reset" onClick={() => {
         setZoom(metric, {});
-        if (namesIn("trim").includes(metric)) {
-          toggleName("trim", metric);
-        }
       }}>Reset zoom</button>}
     </div>
   );
@@ -166,8 +168,10 @@ export function Chart({ metric, shared }: { metric: string; shared: Shared }): J
     (curves === undefined ? [] : tracesOf(curves, metrics, shared, asBars)),
   [curves, lines, smoothing, asBars, xAxis(), metrics.join()]);
   const title = metrics.join(", ");
-  const trimmed = namesIn("trim").includes(metric) && !asBars;
-  const picture = { title, traces, log, zoom: trimmed ? withoutOutliers(traces, zoom, log) : zoom,
+  const trimmed = ignoresOutliers(metric) && !asBars;
+  const fitted = useMemo(() => (trimmed ? withoutOutliers(traces, zoom, log) : zoom),
+    [trimmed, traces, log, JSON.stringify(zoom)]);
+  const picture = { title, traces, log, zoom: fitted,
     xTitle: xMetric() ?? (xAxis() === "time" ? "seconds" : "step") };
   const height = enlarged ? ENLARGED_HEIGHT : HEIGHT;
   return (
@@ -187,6 +191,7 @@ export function Chart({ metric, shared }: { metric: string; shared: Shared }): J
       {metrics.length === 1 || asBars ? null : <Legend items={metrics.map((label, i) => ({ label,
         color: lines.length === 1 ? seriesColor(i) : "var(--text)",
         shape: lines.length === 1 || i === 0 ? "line" : "dash" }))} />}
+      {trimmed && !ignoresAllOutliers() ? <p class="quiet">The axis ignores outliers.</p> : null}
       {remarksOf(drawn, traces, log && !asBars).map((text) =>
         <p key={text} class="quiet">{text}</p>)}
       {error === undefined ? null : <p class="failure" role="alert">{error.message}</p>}

@@ -27,6 +27,10 @@ const MARKED_POINTS = 30;
 const DRAG_MIN = 30;
 /** Of a line's values, at each end. */
 const OUTLIER_SHARE = 0.05;
+/** A shorter line has no outliers. */
+const OUTLIER_POINTS_MIN = 5;
+/** A line has diverged if its values are this many times as large as those of the median line. */
+const DIVERGED_FACTOR = 10;
 
 export const isDrawable = (y: number, log: boolean): boolean =>
   Number.isFinite(y) && (!log || y > 0);
@@ -36,18 +40,32 @@ function extent(values: number[]): [number, number] | undefined {
     ([low, high], one) => [Math.min(low, one), Math.max(high, one)], [Infinity, -Infinity]);
 }
 
-/** Fits the y axis to all but the extreme values of each line, unless it is zoomed already. */
+function rangeOf(min: number, max: number, log: boolean): [number, number] {
+  return (log ? uPlot.rangeLog(min, max, 10, false) : uPlot.rangeNum(min, max, 0.1, true)) as
+    [number, number];
+}
+
+/** Extreme values count if they are near the others, as the last ones of a falling loss are. */
+function usualExtent(values: number[]): [number, number] | undefined {
+  const sorted = values.toSorted((a, b) => a - b);
+  const cut = sorted.length < OUTLIER_POINTS_MIN ? 0 : Math.ceil(sorted.length * OUTLIER_SHARE);
+  const [low = NaN, high = NaN] = [sorted[cut], sorted.at(-1 - cut)];
+  const margin = (high - low) / 2;
+  return extent(sorted.filter((one) => one >= low - margin && one <= high + margin));
+}
+
+/** Fits the y axis to all but spikes and diverged lines, unless it is zoomed already. */
 export function withoutOutliers(traces: Trace[], zoom: Zoom, log: boolean): Zoom {
   const [from, to] = zoom.x ?? [-Infinity, Infinity];
-  const range = extent(traces.flatMap(({ x, y }) => {
-    const values = y.filter((one, i) => isDrawable(one, log) && (x[i] ?? NaN) >= from &&
-      (x[i] ?? NaN) <= to).sort((a, b) => a - b);
-    const outliers = Math.round(values.length * OUTLIER_SHARE);
-    return values.slice(outliers, values.length - outliers);
-  }));
-  const [low, high] = range ?? [0, 0];
-  const margin = log ? 0 : (high - low) / 5;
-  return low < high ? { y: [low - margin, high + margin], ...zoom } : zoom;
+  // Smoothing spreads a spike over many points, so a run's raw values are used where they exist.
+  const extents = traces.map(({ x, y, low, runs, thinned }) =>
+    usualExtent((runs > 1 || thinned ? y : low).filter((one, i) => isDrawable(one, log) &&
+      (x[i] ?? NaN) >= from && (x[i] ?? NaN) <= to))).filter((one) => one !== undefined);
+  const size = ([low, high]: [number, number]): number => Math.max(-low, high);
+  const median = extents.map(size).sort((a, b) => a - b)[extents.length >> 1] ?? 0;
+  const range = extent(extents.filter((one) => median === 0 ||
+    size(one) <= DIVERGED_FACTOR * median).flat());
+  return range === undefined ? zoom : { y: rangeOf(...range, log), ...zoom };
 }
 
 /** Two points that span everything visible, from which uPlot derives its scales. */
@@ -166,8 +184,7 @@ interface Props {
 function create(element: HTMLElement, latest: { current: Props }): uPlot {
   const { height, log, wholeSteps } = latest.current;
   const range = (_: uPlot, min: number, max: number): uPlot.Range.MinMax =>
-    latest.current.zoom.y ??
-      (log ? uPlot.rangeLog(min, max, 10, false) : uPlot.rangeNum(min, max, 0.1, true));
+    latest.current.zoom.y ?? rangeOf(min, max, log);
   return new uPlot({
     width: element.clientWidth, height, legend: { show: false }, padding: [8, 22, 0, 0],
     cursor: { drag: { x: true, y: true, uni: DRAG_MIN, setScale: false }, y: false,

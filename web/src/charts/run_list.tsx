@@ -2,25 +2,19 @@
 // The list beside the charts. It is their legend, and shows, hides and highlights lines.
 import type { ComponentChildren, JSX } from "preact";
 import { choose, field, linkTo } from "../address";
+import { BaselinePin } from "../compare/baseline";
 import { own } from "../experiments/keys";
 import { cell, count, exact, spread } from "../format";
 import { Swatch, useListing } from "../ui";
 import type { ShownLine } from "./chart";
 import { PARAM_PREFIX } from "./runs";
 import type { Line } from "./runs";
+import { setShown, showOnly, SHOWN_MAX } from "./shown";
 import { deviationOf, meanOf } from "./traces";
 
-/** More lines cannot be told apart. */
-export const SHOWN_MAX = 50;
-/** The value of the field `lines` if the user has hidden all. */
-const NONE = "-";
 const PARAMS_NAMED = 4;
 const OUTCOMES = { result: "", unfinished: "running", no_value: "no value",
   lower_fidelity: "lower fidelity" };
-
-function show(ids: string[]): void {
-  choose({ lines: ids.length === 0 ? NONE : ids.join() });
-}
 
 /** The varying parameters that all its runs share. */
 function paramsText({ runs }: Line, varying: string[]): string[] {
@@ -60,11 +54,10 @@ interface Props {
   children: ComponentChildren;
 }
 
-function Row({ line, shown, varying, onHover }: Omit<Props, "lines" | "children"> & { line: Line }):
+function Row({ line, lines, shown, varying, onHover }: Omit<Props, "children"> & { line: Line }):
 JSX.Element {
-  const { id, label, runs } = line;
+  const { id, label, runs, isBaseline = false } = line;
   const color = shown.find((one) => one.id === id)?.color;
-  const others = shown.map((one) => one.id).filter((other) => other !== id);
   const params = paramsText(line, varying);
   const [target, ...more] = new Set(runs.map((run) =>
     (runs.length === 1 ? run : run.configuration).run_id));
@@ -75,25 +68,29 @@ JSX.Element {
       onHover("");
     }}>
       <input type="checkbox" aria-label={`Show ${label}`} checked={color !== undefined}
-        disabled={color === undefined && others.length >= SHOWN_MAX} onChange={() => {
-          show(color === undefined ? [...others, id] : others);
+        disabled={isBaseline || (color === undefined && shown.length >= SHOWN_MAX)}
+        onChange={() => {
+          setShown(line, color === undefined, lines);
         }} />
       <button class="plain" aria-pressed={field("focus") === id} title="Highlight" onClick={() => {
         choose({ focus: field("focus") === id ? "" : id });
         if (color === undefined) {
-          show([...others, id]);
+          setShown(line, true, lines);
         }
-      }}><Swatch color={color ?? "var(--line-strong)"} />{label}</button>
+      }}><Swatch color={color ?? "var(--line-strong)"} shape={isBaseline ? "dash" : "dot"} />
+        {label}</button>
       {more.length > 0 ? <span />
         : <a href={linkTo(["runs", target ?? ""])} aria-label={`Open ${label}`} title="Open">↗</a>}
       <div><Result line={line} />
+        {isBaseline ? <BaselinePin id={field("baseline")} name={label} /> : null}
         <div class="quiet" title={params.join("\n")}>{params.slice(0, PARAMS_NAMED).join(", ")}
           {params.length > PARAMS_NAMED ? ", …" : ""}</div></div>
     </li>
   );
 }
 
-export function RunList({ lines, children, ...props }: Props): JSX.Element {
+export function RunList({ children, ...props }: Props): JSX.Element {
+  const { lines } = props;
   const listing = useListing(lines, (line) =>
     [line.label, ...paramsText(line, props.varying)].join(" "), "runs", SHOWN_MAX);
   return (
@@ -102,10 +99,10 @@ export function RunList({ lines, children, ...props }: Props): JSX.Element {
         <span class="quiet">{props.shown.length} of {lines.length} shown</span>
         <span class="actions">
           <button class="plain" onClick={() => {
-            show(listing.shown.slice(0, SHOWN_MAX).map(({ id }) => id));
+            showOnly(listing.shown.slice(0, SHOWN_MAX), lines);
           }}>{lines.length > SHOWN_MAX ? `First ${SHOWN_MAX}` : "All"}</button>
           <button class="plain" onClick={() => {
-            show([]);
+            showOnly([], lines);
           }}>None</button>
           <button class="plain" disabled={field("lines") === ""} onClick={() => {
             choose({ lines: "", focus: "" });

@@ -3,7 +3,7 @@
 import { get } from "../api";
 import { nameOf } from "../experiments/columns";
 import { own } from "../experiments/keys";
-import { byName, cell, exact } from "../format";
+import { cell, exact } from "../format";
 import type { RunDetails } from "../types";
 import { stateOf } from "../ui";
 
@@ -39,6 +39,7 @@ export interface Line {
   label: string;
   runs: ChartRun[];
   shown: boolean;
+  isBaseline?: boolean;
 }
 
 export const NO_GROUPS = "none";
@@ -49,6 +50,8 @@ export const PARAM_PREFIX = "params.";
 const ID_LENGTH = 10;
 /** Of a sweep or parent in a comparison. */
 const PARENT_RUNS = 20;
+
+export const lineId = (run: string): string => run.slice(0, ID_LENGTH);
 
 export const isRunning = ({ outcome }: ChartRun): boolean => outcome === "unfinished";
 
@@ -105,11 +108,11 @@ export function startsGrouped(runs: ChartRun[]): boolean {
 
 export function varyingParams(runs: ChartRun[]): string[] {
   return [...new Set(runs.flatMap(({ params }) => Object.keys(params)))].filter((name) =>
-    new Set(runs.map(({ params }) => exact(own(params, name)))).size > 1).sort(byName);
+    new Set(runs.map(({ params }) => exact(own(params, name)))).size > 1);
 }
 
 /** As in a table of results: runs without a result count only if there is no other. */
-function counted(runs: ChartRun[]): ChartRun[] {
+export function counted(runs: ChartRun[]): ChartRun[] {
   const choices = [runs.filter(({ outcome }) => outcome === "result"), runs.filter(isRunning)];
   return choices.find((some) => some.length > 0) ?? runs;
 }
@@ -117,7 +120,7 @@ function counted(runs: ChartRun[]): ChartRun[] {
 function identify(run: ChartRun, grouping: string): Pick<Line, "id" | "label"> {
   if (!grouping.startsWith(PARAM_PREFIX)) {
     const named = grouping === SEEDS ? run.configuration : run;
-    return { id: named.run_id.slice(0, ID_LENGTH), label: nameOf(named) };
+    return { id: lineId(named.run_id), label: nameOf(named) };
   }
   const name = grouping.slice(PARAM_PREFIX.length);
   const value = own(run.params, name);

@@ -24,6 +24,13 @@ export function smoothingWeight(): number {
   return weight > 0 && weight < 1 ? weight : 0;
 }
 
+export const ignoresAllOutliers = (): boolean => field("outliers") === "ignore";
+
+/** The charts in the field `trim` do the opposite of the others. */
+export function ignoresOutliers(chart: string): boolean {
+  return ignoresAllOutliers() !== namesIn("trim").includes(chart);
+}
+
 /** "step", "time", or a metric with its prefix. */
 export function xAxis(): string {
   const axis = field("axis");

@@ -2,36 +2,29 @@
 // The charts of any set of runs, with the list of these runs and the controls that all share.
 import type { ComponentChildren, JSX } from "preact";
 import { useMemo, useState } from "preact/hooks";
-import { choose, field, itemsOf } from "../address";
+import { choose, field } from "../address";
 import { Search } from "../experiments/search";
 import { Failure } from "../failure";
 import { byName, count } from "../format";
-import { Card, Loading, seriesColor, SERIES, useDarkMode } from "../ui";
+import { Card, Loading, SERIES, useDarkMode } from "../ui";
+import { useBaseline, withBaseline } from "./baseline";
 import type { ShownLine } from "./chart";
+import { lineColor, useColors } from "./colors";
 import { useMetricNames } from "./data";
-import { RunList, SHOWN_MAX } from "./run_list";
+import { RunList } from "./run_list";
 import { hasSeeds, linesOf, NO_GROUPS, PARAM_PREFIX, SEEDS, startsGrouped, varyingParams }
   from "./runs";
 import type { ChartRuns, Line } from "./runs";
 import { Sections } from "./sections";
-import { METRIC_PREFIX, smoothingWeight, xAxis } from "./view";
+import { shownOf } from "./shown";
+import { ignoresAllOutliers, METRIC_PREFIX, smoothingWeight, xAxis } from "./view";
 
-/** One of the first lines always has the colour of its position, as in a comparison's table. */
-function colored(lines: Line[], shown: Line[], highlighted: string): ShownLine[] {
-  const positions = shown.map((line) => lines.indexOf(line));
-  const free = Array.from({ length: SERIES }, (_, i) => i).filter((i) => !positions.includes(i));
+function useShownLines(all: Line[], highlighted: string): ShownLine[] {
+  const shown = useMemo(() => shownOf(all), [all, field("lines")]);
+  useColors(shown.map(({ id }) => id));
   const dims = shown.some(({ id }) => id === highlighted);
-  return shown.map((line, i) => {
-    const position = positions[i] ?? 0;
-    return { ...line, dimmed: dims && line.id !== highlighted,
-      color: seriesColor(position < SERIES ? position : free.shift() ?? position) };
-  });
-}
-
-function shownOf(lines: Line[]): Line[] {
-  const ids = itemsOf(field("lines"));
-  return (ids.length === 0 ? lines.filter((line) => line.shown)
-    : ids.flatMap((id) => lines.find((line) => line.id === id) ?? [])).slice(0, SHOWN_MAX);
+  return useMemo(() => shown.map((line) => ({ ...line, color: lineColor(line.id),
+    dimmed: dims && line.id !== highlighted })), [shown, highlighted, useDarkMode()]);
 }
 
 interface SelectProps {
@@ -73,21 +66,26 @@ interface Props {
   apart?: boolean;
   /** Controls for the order of the runs. */
   order?: (names: string[]) => ComponentChildren;
+  /** Names of parameters, the most important first. */
+  important?: string[] | undefined;
 }
 
-export function Workspace({ source, apart = false, order }: Props): JSX.Element | null {
+export function Workspace({ source, apart = false, order, important = [] }: Props):
+JSX.Element | null {
   const { runs, metric: objective } = source;
   const omitted = field("find") === "" ? source.repeated_params ?? [] : [];
   const varying = useMemo(() => varyingParams(runs), [runs]);
   const groupings = [[NO_GROUPS, "No groups"],
     ...hasSeeds(runs) ? [[SEEDS, "Seeds and folds"]] : [],
-    ...varying.map((name) => [PARAM_PREFIX + name, name])];
+    ...varying.toSorted(byName).map((name) => [PARAM_PREFIX + name, name])];
   const grouping = groupings.find(([one]) => one === field("grouped"))?.[0] ??
     (startsGrouped(runs) && !apart ? SEEDS : NO_GROUPS);
-  const all = useMemo(() => linesOf(runs, grouping, SERIES), [runs, grouping]);
+  const baseline = useBaseline();
+  const all = useMemo(() => withBaseline(linesOf(runs, grouping, SERIES), baseline, source),
+    [source, grouping, baseline]);
   const [hovered, setHovered] = useState("");
-  const lines = useMemo(() => colored(all, shownOf(all), hovered || field("focus")),
-    [all, field("lines"), field("focus"), hovered, useDarkMode()]);
+  const lines = useShownLines(all, hovered || field("focus"));
+  const params = [...new Set([...important.filter((name) => varying.includes(name)), ...varying])];
   const { data: points, error } = useMetricNames((lines.length > 0 ? lines : all.slice(0, 1))
     .flatMap((line) => line.runs.slice(0, 1)));
   const names = useMemo(() => [...points?.keys() ?? []].sort(byName), [points]);
@@ -104,6 +102,9 @@ export function Workspace({ source, apart = false, order }: Props): JSX.Element 
         choose({ find });
       }} />
       {slider}
+      <label><input type="checkbox" checked={ignoresAllOutliers()} onChange={() => {
+        choose({ outliers: ignoresAllOutliers() ? "" : "ignore", trim: "" });
+      }} /> Ignore outliers</label>
       <Select label="X axis" value={xAxis()}
         fields={(axis) => ({ axis: axis === "step" ? "" : axis })}
         options={[["step", "Step"], ["time", "Time in seconds"], ...names.filter((name) =>
@@ -112,7 +113,7 @@ export function Workspace({ source, apart = false, order }: Props): JSX.Element 
         fields={(grouped) => ({ grouped, lines: "", focus: "" })} />}
     </>}>
       <div class={runs.length > 1 ? "workspace-body listed" : "workspace-body"}>
-        {runs.length <= 1 ? null : <RunList lines={all} shown={lines} varying={varying}
+        {runs.length <= 1 ? null : <RunList lines={all} shown={lines} varying={params}
           onHover={setHovered}>{order?.(names)}</RunList>}
         <div>
           {error === undefined ? null : <Failure error={error} />}

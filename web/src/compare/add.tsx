@@ -2,7 +2,6 @@
 // Finds a run of any experiment by name or id, to add it to the comparison.
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { nameOf } from "../experiments/columns";
 import { searchString } from "../experiments/keys";
@@ -10,6 +9,7 @@ import { Popover } from "../experiments/popover";
 import { Search } from "../experiments/search";
 import type { RunPage } from "../experiments/types";
 import { time } from "../format";
+import { compareLink } from "../sweep/subject";
 import { COMPARED_MAX } from "./runs";
 
 const LISTED = 20;
@@ -27,7 +27,7 @@ function Candidates({ ids, close }: { ids: string[]; close: () => void }): JSX.E
       <Search label="Name or id of a run" value={search} onInput={setSearch} />
       <ul class="choices">{runs?.map((run) => (
         <li key={run.run_id}>
-          <a href={linkTo(["compare"], { runs: [...ids, run.run_id].join(",") })} onClick={close}>
+          <a href={compareLink([...ids, run.run_id])} onClick={close}>
             {run.parent_name === undefined ? "" : run.parent_name + " / "}{nameOf(run)}{" "}
             <span class="quiet">{time(run.start_time)}</span></a>
         </li>

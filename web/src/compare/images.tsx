@@ -2,13 +2,15 @@
 // The images of runs side by side, with one slider for each series.
 import type { JSX } from "preact";
 import { linkTo } from "../address";
+import { lineColor } from "../charts/colors";
+import { lineId } from "../charts/runs";
 import { contains } from "../experiments/search";
 import { Failure } from "../failure";
 import { ArtifactImage, findImages, listArtifacts, stepSlider } from "../files/images";
 import { imageAt, seriesOf } from "../files/series";
 import type { Series } from "../files/series";
 import { usePolled } from "../load";
-import { Card, seriesColor, Swatch, useListing } from "../ui";
+import { Card, Swatch, useListing } from "../ui";
 import type { ComparedRun } from "./runs";
 
 const SERIES_SHOWN = 4;
@@ -24,11 +26,11 @@ function SideBySide({ series, runs }: { series: Series; runs: ComparedRun[] }): 
   return (
     <section class="image-series" aria-label={series.name}>
       <div class="toolbar"><h3>{series.name}</h3>{slider}</div>
-      <div class="images">{runs.map(({ run_id: run, label, reference }, i) => {
+      <div class="images">{runs.map(({ run_id: run, label, reference }) => {
         const path = imageAt(series, run, step)?.path;
         return (
           <figure key={reference}>
-            <figcaption><Swatch color={seriesColor(i)} />{label}</figcaption>
+            <figcaption><Swatch color={lineColor(lineId(run))} />{label}</figcaption>
             {path === undefined
               ? <p class="quiet">No image{step === undefined ? "" : " at this step"}</p>
               : <a href={linkTo(["runs", run], { at: "files", file: path })}>

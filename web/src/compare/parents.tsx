@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares sweeps and logged parents by their children: best trials, fold means and search spaces.
 import type { ComponentChildren, JSX } from "preact";
-import { linkTo } from "../address";
+import { field, linkTo } from "../address";
 import { get } from "../api";
 import { Failure } from "../failure";
 import { apart, cell, digits, meanText } from "../format";
@@ -10,6 +10,7 @@ import { paramsOf, query, subjectOf, trialLink, trialName } from "../sweep/subje
 import type { Subject } from "../sweep/subject";
 import type { Summary, Trial } from "../types";
 import { Card, Loading, Value } from "../ui";
+import { changeOf, Difference } from "./baseline";
 import { Histories } from "./histories";
 import { Section, Table } from "./table";
 import type { TableProps } from "./table";
@@ -65,6 +66,8 @@ function Results({ parents }: { parents: Parent[] }): JSX.Element {
   const isBest = (i: number): boolean => parents.length > 1 && areComparable(parents) &&
     parents[i]?.subject.objectives === undefined && losses[i] === Math.min(...losses);
   const texts = apart(parents.map(({ best }) => best?.value));
+  const baseline = areComparable(parents)
+    ? parents.find(({ subject }) => subject.id === field("baseline"))?.best : undefined;
   const objectives = parents.map(({ subject }) => objectiveText(subject));
   const row = (label: string, content: (parent: Parent, i: number) => ComponentChildren):
   JSX.Element | null => {
@@ -82,8 +85,10 @@ function Results({ parents }: { parents: Parent[] }): JSX.Element {
             ? <span class="quiet"> (guessed)</span> : null}</>
       ))}
       {row("Best mean", ({ subject, best }) => best && subject.best_mean)}
-      {row("Best value", ({ best }, i) =>
+      {row("Best value", ({ subject, best }, i) =>
         best && <><strong><Value value={best.value} text={texts[i]} /></strong>
+          {best === baseline ? null
+            : <Difference change={changeOf(best.value, baseline?.value, subject.goal)} />}
           {isBest(i) ? <> <span class="badge highlight">best</span></> : null}</>)}
       {row("Mean of folds", ({ subject }) =>
         (subject.mean === undefined ? undefined : <strong>{meanText(subject)}</strong>))}

@@ -3,6 +3,7 @@
 import { get } from "../api";
 import { nameOf } from "../experiments/columns";
 import type { RunDetails } from "../types";
+import type { Objectives } from "./baseline";
 
 /** More columns cannot be read, nor their curves distinguished. */
 export const COMPARED_MAX = 50;
@@ -12,7 +13,7 @@ export interface ComparedRun extends RunDetails {
   reference: string;
   /** Its name, made unique within the comparison. */
   label: string;
-  parent: { id: string; name: string } | undefined;
+  parent: (Objectives & { id: string; name: string }) | undefined;
   /** It is a sweep, or has children. */
   isParent: boolean;
   /** By part, then by name; see docs/reference/http.md. */
@@ -20,9 +21,14 @@ export interface ComparedRun extends RunDetails {
   experiment_id?: string;
 }
 
+interface Failure {
+  reference: string;
+  message: string;
+}
+
 export interface Comparison {
   runs: ComparedRun[];
-  failures: { reference: string; message: string }[];
+  failures: Failure[];
 }
 
 /** A sweep has `id` instead of `run_id`. */
@@ -44,9 +50,9 @@ async function addParents(runs: ComparedRun[], signal: AbortSignal): Promise<voi
   const ids = [...new Set(runs.map(parentOf))].filter((id) => id !== undefined);
   await Promise.all(ids.map(async (id) => {
     // The comparison is still of use if a parent is gone.
-    const found = await get<Shown>(`runs/${id}`, {}, signal).catch(() => undefined);
+    const found = await get<Shown & Objectives>(`runs/${id}`, {}, signal).catch(() => undefined);
     for (const run of runs.filter((one) => parentOf(one) === id)) {
-      run.parent = { id, name: nameOf({ run_id: id, name: found?.name }) };
+      run.parent = { ...found, id, name: nameOf({ run_id: id, name: found?.name }) };
     }
   }));
 }
@@ -63,13 +69,19 @@ function disambiguate(runs: ComparedRun[]): void {
   }
 }
 
-/** `references` are run ids, or the numbers of trials if there is a `sweep`. */
+/** `references` are run ids, or the numbers of trials if there is a `sweep`. The run with the id
+ * `baseline` is added if they do not include it. */
 export async function loadComparison(sweep: string | undefined, references: string[],
-                                     signal: AbortSignal): Promise<Comparison> {
-  const base = sweep === undefined ? "runs/" : `sweeps/${encodeURIComponent(sweep)}/trials/`;
-  const results = await Promise.all(references.map((reference) =>
+                                     baseline: string, signal: AbortSignal): Promise<Comparison> {
+  const load = (base: string, reference: string): Promise<ComparedRun | Failure> =>
     loadRun(base + encodeURIComponent(reference), reference, signal)
-      .catch((error: unknown) => ({ reference, message: (error as Error).message }))));
+      .catch((error: unknown) => ({ reference, message: (error as Error).message }));
+  const base = sweep === undefined ? "runs/" : `sweeps/${encodeURIComponent(sweep)}/trials/`;
+  const results = await Promise.all(references.map((reference) => load(base, reference)));
+  if (baseline !== "" &&
+      !results.some((one) => ("run_id" in one ? one.run_id : one.reference) === baseline)) {
+    results.unshift(await load("runs/", baseline));
+  }
   const runs = results.filter((result) => "run_id" in result);
   await addParents(runs, signal);
   disambiguate(runs);

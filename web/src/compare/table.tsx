@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parameters, metrics and tags of runs side by side.
 import type { ComponentChildren, JSX } from "preact";
-import { linkTo } from "../address";
+import { field, linkTo } from "../address";
+import { lineColor } from "../charts/colors";
+import { lineId } from "../charts/runs";
 import { own } from "../experiments/keys";
 import { contains } from "../experiments/search";
 import { apart, byName, exact, span, time } from "../format";
 import { readingOf } from "../run/metrics";
 import { Scroll } from "../scroll";
-import { seriesColor, StateBadge, stateOf, Swatch, useListing, Value } from "../ui";
+import { StateBadge, stateOf, Swatch, useListing, Value } from "../ui";
+import { BaselinePin, changeOf, Difference, goalOf } from "./baseline";
 import type { ComparedRun } from "./runs";
 
 const ROWS = 100;
@@ -38,12 +41,22 @@ const JSON_SPELLING = new Map([["True", "true"], ["False", "false"], ["None", "n
 const normalized = (text = ""): string => JSON_SPELLING.get(text) ?? text;
 
 /** An empty string differs from a missing value. */
-function differsAt({ values, texts }: Row, i: number): boolean {
-  return normalized(texts[i]) !== normalized(texts[0]) ||
-    (values[i] === undefined) !== (values[0] === undefined);
+function differsAt({ values, texts }: Row, i: number, reference: number): boolean {
+  return normalized(texts[i]) !== normalized(texts[reference]) ||
+    (values[i] === undefined) !== (values[reference] === undefined);
 }
 
-const differs = (row: Row): boolean => row.values.some((_, i) => differsAt(row, i));
+const differs = (row: Row): boolean => row.values.some((_, i) => differsAt(row, i, 0));
+
+const isBaseline = (run: ComparedRun): boolean => run.run_id === field("baseline");
+
+/** The difference of column `i` to the baseline's column. */
+function MetricDifference({ runs, row: { name, values }, i }:
+{ runs: ComparedRun[]; row: Omit<Row, "texts">; i: number }): JSX.Element | null {
+  const at = runs.findIndex(isBaseline);
+  const goal = runs.map(({ parent }) => goalOf(parent, name)).find((one) => one !== undefined);
+  return i === at ? null : <Difference change={changeOf(values[i], values[at], goal)} />;
+}
 
 export interface TableProps {
   runs: ComparedRun[];
@@ -55,14 +68,17 @@ export interface TableProps {
   without: (run: ComparedRun) => string;
 }
 
-interface SectionProps extends Pick<TableProps, "search" | "all"> {
+interface SectionProps extends Pick<TableProps, "runs" | "search" | "all"> {
   title: string;
   columns: Columns;
   format?: (values: unknown[]) => string[];
+  /** Its values get their differences to the baseline. */
+  areMetrics?: boolean;
 }
 
 export function Section(props: SectionProps): JSX.Element | null {
-  const { columns, search, all, title, format = apart } = props;
+  const { runs, columns, search, all, title, format = apart, areMetrics = false } = props;
+  const reference = Math.max(0, runs.findIndex(isBaseline));
   const rows = rowsOf(columns, format).filter(({ name }) => contains(name, search));
   const different = rows.filter(differs);
   const { shown, footer } = useListing(all ? rows : different, ({ name }) => name,
@@ -78,7 +94,9 @@ export function Section(props: SectionProps): JSX.Element | null {
             const content = value === undefined ? <span title="not logged">–</span>
               : <Value value={value} text={row.texts[i]} />;
             return (
-              <td key={i} class="words">{differsAt(row, i) ? <mark>{content}</mark> : content}</td>
+              <td key={i} class="words">
+                {differsAt(row, i, reference) ? <mark>{content}</mark> : content}
+                {areMetrics ? <MetricDifference {...{ runs, row, i }} /> : null}</td>
             );
           })}
         </tr>
@@ -89,9 +107,10 @@ export function Section(props: SectionProps): JSX.Element | null {
 }
 
 function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
-  const row = (label: string, content: (run: ComparedRun) => ComponentChildren): JSX.Element => (
+  const row = (label: string, content: (run: ComparedRun, i: number) => ComponentChildren):
+  JSX.Element => (
     <tr><th scope="row">{label}</th>
-      {runs.map((run) => <td key={run.reference} class="words">{content(run)}</td>)}</tr>
+      {runs.map((run, i) => <td key={run.reference} class="words">{content(run, i)}</td>)}</tr>
   );
   return (
     <tbody>
@@ -99,8 +118,10 @@ function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
         parent && <a href={linkTo(["sweeps", parent.id])}>{parent.name}</a>)}
       {row("State", (run) => <StateBadge
         state={run.lifecycle_stage === "deleted" ? "deleted" : stateOf(run)} />)}
-      {runs.every(({ objective }) => objective === undefined) ? null : row("Objective", (run) =>
-        run.objective !== undefined && <>{run.objective} <Value value={run.value} /></>)}
+      {runs.every(({ objective }) => objective === undefined) ? null : row("Objective",
+        ({ objective: name, value }, i) => name !== undefined && <>{name} <Value value={value} />
+          <MetricDifference runs={runs} i={i} row={{ name,
+            values: runs.map((run) => (run.objective === name ? run.value : undefined)) }} /></>)}
       {runs.every((run) => readingOf(run) === "") ? null
         : row("Metrics are", (run) => readingOf(run) || "last values")}
       {row("Started", (run) => time(run.start_time))}
@@ -114,11 +135,12 @@ function Overview({ runs }: Pick<TableProps, "runs">): JSX.Element {
 export function Table({ runs, linkOf, without, label, children }: TableProps &
 { label: string; children: ComponentChildren }): JSX.Element {
   return (
-    <Scroll low label={label}><table class="rows comparison"
+    <Scroll label={label}><table class="rows comparison"
       style={{ "--columns": runs.length + 1 }}>
-      <thead><tr><td />{runs.map((run, i) => (
-        <th key={run.reference} scope="col" class="words">
-          <Swatch color={seriesColor(i)} /><a href={linkOf(run)}>{run.label}</a>{" "}
+      <thead><tr><td />{runs.map((run) => (
+        <th key={run.reference} scope="col" class={isBaseline(run) ? "words baseline" : "words"}>
+          <Swatch color={lineColor(lineId(run.run_id))} /><a href={linkOf(run)}>{run.label}</a>{" "}
+          <BaselinePin id={run.run_id} name={run.label} />
           <a class="remove" href={without(run)} title="Remove from the comparison"
             aria-label={`Remove ${run.label}`}>✕</a>
         </th>
@@ -147,7 +169,7 @@ export function ComparisonTable(props: TableProps): JSX.Element {
           <Section {...props} key={part} title={title} format={(values) => values.map(exact)}
             columns={runs.map(({ setup }) => setup[part])} />
         ))}
-      <Section {...props} title="Metrics" columns={metrics} />
+      <Section {...props} title="Metrics" columns={metrics} areMetrics />
       <Section {...props} title="Tags" columns={tags} format={(values) => values.map(exact)} />
     </Table>
   );

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The actions on the selected runs. The bar is always there, so that selecting moves no row.
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useState } from "preact/hooks";
-import { linkTo } from "../address";
+import { choose, linkTo } from "../address";
 import { post } from "../api";
 import { COMPARED_MAX } from "../compare/runs";
 import { count } from "../format";
 import { nameOf } from "./columns";
 import { useExperimentRights, whyUnavailable } from "../session";
+import { compareLink } from "../sweep/subject";
 import { Popover } from "./popover";
 import type { Selection } from "./selection";
 
@@ -139,9 +140,11 @@ interface Props {
   /** The ids of the experiments that the table lists. */
   experiments: string[];
   onChange: () => void;
+  children: ComponentChildren;
 }
 
-export function BulkBar({ selection, deleted, experiments, onChange }: Props): JSX.Element {
+export function BulkBar({ selection, deleted, experiments, onChange, children }: Props):
+JSX.Element {
   const allowed = useExperimentRights(experiments);
   const { apply, busy, outcome } = useBulk(selection, onChange);
   const { size } = selection.rows;
@@ -159,8 +162,12 @@ export function BulkBar({ selection, deleted, experiments, onChange }: Props): J
         {size.toLocaleString("en-US")} selected</span>
       <button class={size < 2 ? "" : "primary"} disabled={size < 2 || size > COMPARED_MAX}
         title={`Compare 2 to ${COMPARED_MAX} runs`} onClick={() => {
-          location.hash = linkTo(["compare"], { runs: [...selection.rows.keys()].join(",") });
+          location.hash = compareLink([...selection.rows.keys()]);
         }}>Compare</button>
+      <button disabled={size !== 1} title="Show the differences to the selected run"
+        onClick={() => {
+          choose({ baseline: [...selection.rows.keys()].join() });
+        }}>Pin as baseline</button>
       <button disabled={!parents} title="Select the children of the selected runs instead"
         onClick={selection.selectChildren}>Select children</button>
       {deleted ? allowed("delete") && <button disabled={disabled} onClick={() => {
@@ -177,6 +184,7 @@ export function BulkBar({ selection, deleted, experiments, onChange }: Props): J
         title={message}>{message}</span>
       {outcome === undefined || outcome.failed.length === 0 ? null
         : <Failures failed={outcome.failed} />}
+      {children}
     </div>
   );
 }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides which parameters, metrics and tags the table shows: those in the URL, else those last
-// chosen for this table in this browser, else the default.
-import { useEffect } from "preact/hooks";
+// Decides which parameters, metrics and tags the table shows: those in the URL, else the default.
 import { choose, field } from "../address";
 import { isKey } from "./keys";
 import type { Keys } from "./types";
@@ -37,38 +35,11 @@ export function defaultsOf({ metrics, params }: Keys): string[] {
   ];
 }
 
-function recall(name: string): string {
-  try {
-    return localStorage.getItem(name) ?? "";
-  } catch { // The browser blocks storage.
-    return "";
-  }
-}
-
-function remember(name: string, text: string): void {
-  try {
-    localStorage.setItem(name, text);
-  } catch {
-    // The URL still has the choice.
-  }
-}
-
-/** `table`: the ids of its experiments, or that of its sweep. */
-export function useChosenColumns(table: string, defaults: string[] | undefined): ChosenColumns {
-  const name = `winnow-columns ${location.pathname} ${table}`;
-  const given = field("columns");
-  const text = given === "" ? recall(name) : given;
-  useEffect(() => {
-    if (text !== given) { // Whoever gets the link then sees the same columns.
-      choose({ columns: text });
-    }
-  }, [text, given]);
+export function chosenColumns(defaults: string[] | undefined): ChosenColumns {
   return {
-    keys: parse(text) ?? defaults,
+    keys: parse(field("columns")) ?? defaults,
     set: (keys) => {
-      const columns = keys === undefined ? "" : JSON.stringify(keys);
-      remember(name, columns);
-      choose({ columns });
+      choose({ columns: keys === undefined ? "" : JSON.stringify(keys) });
     },
   };
 }

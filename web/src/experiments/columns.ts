@@ -2,6 +2,8 @@
 // The columns of the run table: what each shows of a run or a group, and how wide it is.
 import { useRef } from "preact/hooks";
 import { linkTo, linkWith } from "../address";
+import { changeOf, goalOf } from "../compare/baseline";
+import type { Change, Objectives } from "../compare/baseline";
 import { cell, count, digits, exact, meanText, span, spread, time } from "../format";
 import { stateOf } from "../ui";
 import { NOUNS, own, splitKey } from "./keys";
@@ -15,6 +17,13 @@ export interface Content {
   /** The tooltip, where it has more than the text. */
   detail?: string;
   href?: string;
+  /** The difference to the baseline. */
+  change?: Change | undefined;
+}
+
+export interface Baseline {
+  run: Run;
+  parent: Objectives | undefined;
 }
 
 export interface Column {
@@ -69,15 +78,21 @@ function statisticsContent(statistics: Statistics | undefined): Content | undefi
     `${count(statistics.count, "run")}), from ${digits(min)} to ${digits(max)}` };
 }
 
-function keyColumn(key: string): Column {
+function keyColumn(key: string, baseline: Baseline | undefined): Column {
   const [kind, name] = splitKey(key);
+  const changeTo = (value: unknown): Change | undefined =>
+    changeOf(value, own(baseline?.run.metrics, name), goalOf(baseline?.parent, name));
   const content = ({ run, group }: Row): Content | undefined => {
     if (run === undefined) {
-      return kind === "metrics" ? statisticsContent(own(group?.metrics, name)) : undefined;
+      const statistics = kind === "metrics" ? own(group?.metrics, name) : undefined;
+      const summary = statisticsContent(statistics);
+      return summary && { ...summary, change: changeTo(statistics?.mean) };
     }
     const value = own(run[kind], name);
-    return value === undefined ? undefined
-      : { text: kind === "tags" ? exact(value) : cell(value), detail: exact(value) };
+    const compared = kind === "metrics" &&
+      (run.run_id !== baseline?.run.run_id || run.repeat === 1);
+    return value === undefined ? undefined : { text: kind === "tags" ? exact(value) : cell(value),
+      detail: exact(value), change: compared ? changeTo(value) : undefined };
   };
   return { id: key, label: name, noun: NOUNS[kind], sort: key, numeric: kind !== "tags", content };
 }
@@ -131,7 +146,8 @@ const TIMES: Column[] = [
 ];
 
 /** `experiments`: their names by id. */
-export function columnsOf(query: Query, experiments: Map<string, string>): Column[] {
+export function columnsOf(query: Query, experiments: Map<string, string>,
+                          baseline: Baseline | undefined): Column[] {
   const grouped = query.groupBy !== "";
   const listed = (grouped || query.flat) && query.parent === "";
   const experiment: Column = { id: "experiment", label: "Experiment",
@@ -139,7 +155,8 @@ export function columnsOf(query: Query, experiments: Map<string, string>): Colum
       ({ text: experiments.get(id) ?? id, href: linkTo(["experiments", id]) })) };
   const columns = [nameColumn(query.groupBy), { ...STATE, optional: grouped },
     childrenColumn(grouped), ...PARENT_COLUMNS, ...(listed ? [PARENT] : []),
-    ...(experiments.size > 1 ? [experiment] : []), ...query.columns.map(keyColumn), ...TIMES];
+    ...(experiments.size > 1 ? [experiment] : []),
+    ...query.columns.map((key) => keyColumn(key, baseline)), ...TIMES];
   return !grouped ? columns : columns.map((column) =>
     (sortsGroups(column.sort ?? "", query.groupBy) ? column
       : { ...column, sort: undefined, optional: true }));
@@ -149,8 +166,8 @@ export function columnsOf(query: Query, experiments: Map<string, string>): Colum
 const INDENT_LEVELS = 8;
 const INDENT = 18;
 const PADDING = 22;
-/** Pixels beside the text: the checkbox and the arrow, or a badge. */
-const ORNAMENTS: Record<string, number> = { name: 60, state: 30 };
+/** Pixels beside the text: the checkbox, the arrow and the pin, or a badge. */
+const ORNAMENTS: Record<string, number> = { name: 82, state: 30 };
 const WIDTH_MAX = 240;
 const NAME_WIDTH_MAX = 400;
 
@@ -180,9 +197,9 @@ export function useWidths(columns: Column[], slots: Slot[], layout: string): Siz
   return columns.flatMap((column) => {
     const { id } = column;
     const needed = slots.map((slot) => {
-      const text = slot.row === undefined ? "" : column.content(slot.row)?.text ?? "";
-      return text === "" ? 0
-        : textWidth(text) + (ORNAMENTS[id] ?? 0) + (id === "name" ? indentOf(slot) : 0);
+      const { text = "", change } = (slot.row && column.content(slot.row)) ?? {};
+      return text === "" ? 0 : textWidth(change === undefined ? text : `${text} ${change.text}`) +
+        (ORNAMENTS[id] ?? 0) + (id === "name" ? indentOf(slot) : 0);
     });
     const content = Math.max(widths.get(id) ?? 0, ...needed);
     widths.set(id, content);

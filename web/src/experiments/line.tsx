@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The header and the lines of the run table.
 import type { JSX } from "preact";
-import { choose } from "../address";
+import { choose, field } from "../address";
+import { BaselinePin, Difference } from "../compare/baseline";
 import { StateBadge } from "../ui";
 import { indentOf } from "./columns";
 import type { Column, Content } from "./columns";
@@ -70,7 +71,8 @@ export function Head({ columns, sort, selection }: HeadProps): JSX.Element {
 
 /** The arrow keys reach the links, so they are no tab stops. */
 function Text({ content }: { content: Content }): JSX.Element {
-  return content.href === undefined ? <span>{content.text}</span>
+  return content.href === undefined
+    ? <span>{content.text}<Difference change={content.change} /></span>
     : <a href={content.href} tabIndex={-1}>{content.text}</a>;
 }
 
@@ -84,9 +86,15 @@ interface LineProps {
   onPoint: (position: number, column: number) => void;
 }
 
+/** A repeated trial's first run has the id of the trial, which stands for the mean of all. */
+function pinnableId({ row }: Slot): string | undefined {
+  return row?.run?.repeat === 1 ? undefined : row?.run?.run_id;
+}
+
 function Name({ slot, row, content, tree, selection }:
 Pick<LineProps, "slot" | "tree" | "selection"> & { row: Row; content: Content }): JSX.Element {
   const expanded = slot.branch.expanded.has(slot.index);
+  const id = pinnableId(slot);
   return (
     <div class="cell">
       <input type="checkbox" tabIndex={-1} aria-label={`Select ${content.text}`}
@@ -103,6 +111,7 @@ Pick<LineProps, "slot" | "tree" | "selection"> & { row: Row; content: Content })
         </button>
       )}
       <Text content={content} />
+      {id === undefined ? null : <BaselinePin id={id} name={content.text} tabIndex={-1} />}
     </div>
   );
 }
@@ -116,7 +125,8 @@ export function Line({ slot, columns, tree, selection, active, onPoint }: LinePr
     <tr aria-rowindex={position + 2} aria-level={branch.path.length + 1} aria-posinset={index + 1}
       aria-setsize={branch.total} aria-selected={row !== undefined && selection.has(row)}
       aria-expanded={isExpandable(slot) ? branch.expanded.has(index) : undefined}
-      class={row?.run?.matches === false ? "quiet" : undefined}>
+      class={pinnableId(slot) === field("baseline") ? "baseline"
+        : row?.run?.matches === false ? "quiet" : undefined}>
       {columns.map((column, i) => {
         const content = row === undefined ? undefined : column.content(row);
         return (

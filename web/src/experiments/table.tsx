@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // The run table with its controls. All their settings are fields of the URL.
 import type { JSX } from "preact";
-import { choose, linkTo, linkWith } from "../address";
+import { choose, field, linkTo, linkWith } from "../address";
 import { useAnswer } from "../answer";
+import { get } from "../api";
+import { BaselineChip } from "../compare/baseline";
+import type { Objectives } from "../compare/baseline";
 import { count } from "../format";
+import { usePolled } from "../load";
 import { Save } from "../save";
 import type { RunDetails } from "../types";
 import { Card, Empty, Loading } from "../ui";
@@ -11,15 +15,41 @@ import { BulkBar } from "./bulk";
 import { ColumnChooser, GroupChooser } from "./choosers";
 import type { ChosenColumns } from "./chosen_columns";
 import { columnsOf, nameOf } from "./columns";
+import type { Baseline } from "./columns";
 import { RunFilter } from "./filter";
 import { HowToLog } from "./getting_started";
 import { Grid } from "./grid";
 import { Segments, Toggle } from "./controls";
+import { searchString } from "./keys";
 import { saveRuns } from "./save";
 import { useSelection } from "./selection";
 import type { Query } from "./source";
 import { useTree } from "./tree";
 import type { Tree } from "./tree";
+import type { Run, RunPage } from "./types";
+
+const BASELINE_POLL_MS = 3000;
+
+/** From the route of the rows, so that its numbers are those of its own row. */
+async function fetchRun(id: string, columns: string[], signal: AbortSignal):
+Promise<Run | undefined> {
+  const find = async (place: Record<string, string>): Promise<Run | undefined> =>
+    (await get<RunPage>("tree", { filter: `run_id = ${searchString(id)}`, view: "all", internal: 1,
+      columns: JSON.stringify(columns), ...place }, signal)).rows[0];
+  const run = await find({});
+  // A repeated trial has the mean of its runs only when it is listed below its sweep.
+  return run?.repeat === 1 ? find({ parent: run.parent_id ?? "" }) : run;
+}
+
+function useBaseline({ columns }: Query): Baseline | undefined {
+  const id = field("baseline");
+  const { data } = usePolled(id === "" ? undefined : (signal) => fetchRun(id, columns, signal),
+    [id, JSON.stringify(columns)], BASELINE_POLL_MS);
+  const run = data?.run_id === id ? data : undefined;
+  const parent = run?.parent_id;
+  const { data: objectives } = useAnswer<Objectives & { id?: string }>(parent && `runs/${parent}`);
+  return run && { run, parent: objectives?.id === parent ? objectives : undefined };
+}
 
 function ParentChip({ parent }: { parent: string }): JSX.Element {
   const { data } = useAnswer<RunDetails>(`runs/${encodeURIComponent(parent)}`);
@@ -92,6 +122,7 @@ interface Props {
 export function RunTable({ query, keyScope, columns, experiments }: Props): JSX.Element {
   const tree = useTree(query);
   const selection = useSelection(tree);
+  const baseline = useBaseline(query);
   const { filter, parent, groupBy, flat, scope } = query;
   const listed = groupBy !== "";
   return (
@@ -109,8 +140,9 @@ export function RunTable({ query, keyScope, columns, experiments }: Props): JSX.
         <Save choices={[["CSV", () => saveRuns(query)]]} />
       </div>
       <BulkBar selection={selection} deleted={scope.view === "deleted"} onChange={tree.reload}
-        experiments={scope.experiments?.split(",") ?? []} />
-      <Grid tree={tree} columns={columnsOf(query, experiments)} selection={selection}
+        experiments={scope.experiments?.split(",") ?? []}>
+        <BaselineChip name={baseline?.run.name} /></BulkBar>
+      <Grid tree={tree} columns={columnsOf(query, experiments, baseline)} selection={selection}
         placeholder={<Placeholder tree={tree} />} footer={<Summary tree={tree} />} />
     </Card>
   );

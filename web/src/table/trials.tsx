@@ -3,18 +3,19 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useCallback, useState } from "preact/hooks";
 import { choose, field, itemsOf, linkTo, toggle } from "../address";
+import { BaselineChip, BaselinePin, changeOf, Difference, goalOf } from "../compare/baseline";
 import { CompareBox, CompareButton } from "../compare/ticks";
 import { ColumnChooser } from "../experiments/choosers";
-import { useChosenColumns } from "../experiments/chosen_columns";
+import { chosenColumns } from "../experiments/chosen_columns";
 import type { ChosenColumns } from "../experiments/chosen_columns";
-import { own, splitKey } from "../experiments/keys";
+import { own, searchString, splitKey } from "../experiments/keys";
 import { count, digits, span } from "../format";
 import { useLoad } from "../load";
 import { StarMark } from "../run/star";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
 import { clearSelection } from "../sweep/selection_bar";
-import { numberInStudy, trialLink, trialName } from "../sweep/subject";
+import { numberInStudy, query, trialLink, trialName, useQuery } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Trial } from "../types";
 import { Card, Empty, StateBadge, stateOf, Value } from "../ui";
@@ -44,6 +45,7 @@ interface TableProps extends Props {
   /** The chosen columns. */
   keys: string[];
   cells: Cells | undefined;
+  baseline: Trial | undefined;
 }
 
 /** The further objectives, and the parameters that vary. */
@@ -108,8 +110,15 @@ function duration(run: Pick<Trial, "start_time" | "end_time" | "duration_ms">,
     : span(run.duration_ms ?? (end ?? Date.now()) - start);
 }
 
-function ValueCells({ values }: { values: unknown[] }): JSX.Element {
-  return <>{values.map((value, i) => <td key={i} class="number"><Value value={value} /></td>)}</>;
+/** `values` are those of the objective and the chosen columns. */
+function ValueCells({ subject, keys, cells, baseline, values }: TableProps & { values: unknown[] }):
+JSX.Element {
+  const references = baseline && [baseline.value, ...valuesOf(baseline, keys, cells)];
+  return <>{["metrics." + subject.metric, ...keys].map(splitKey).map(([kind, name], i) => (
+    <td key={i} class="number"><Value value={values[i]} />
+      {kind !== "metrics" ? null : <Difference change={changeOf(values[i], references?.[i],
+        subject.ranked ? goalOf(subject, name) : undefined)} />}</td>
+  ))}</>;
 }
 
 /** Takes the remaining width, and wraps once. */
@@ -117,8 +126,9 @@ function LineCell({ text }: { text: string | undefined }): JSX.Element {
   return <td class="line" title={text}><div>{text}</div></td>;
 }
 
-function TrialRow({ subject, keys, cells, best, trial }: TableProps & { trial: Trial }):
-JSX.Element {
+function TrialRow({ trial, ...table }: TableProps & { trial: Trial }): JSX.Element {
+  const { subject, keys, cells, best, baseline } = table;
+  const isBaseline = trial.run_id === field("baseline");
   const name = trialName(subject, trial.number, trial.name);
   const missed = trial.missed === undefined ? undefined
     : trial.level === undefined ? `misses ${trial.missed.join(", ")}` : "lower fidelity";
@@ -126,27 +136,30 @@ JSX.Element {
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
     : best?.has(trial.number) === true && "best";
   return (
-    <tr>
+    <tr class={isBaseline ? "baseline" : undefined}>
       <NameCells run={trial} name={name} depth={0}>
         <a href={trialLink(subject, trial)}>{subject.logged ? name : trial.number}</a>
         {numberInStudy(trial)}
         {trial.title === undefined ? null : ` ${trial.title}`}
         {trial.starred === true ? <> <StarMark /></> : null}
         {subject.logged ? <span data-number={trial.number} /> : null}
+        <BaselinePin id={trial.run_id} name={name} />
       </NameCells>
       <td title={trial.exclusion_reason ?? trial.cause}><StateBadge state={stateOf(trial)} />
         {mark === false ? null : <> <span class="badge highlight">{mark}</span></>}
         {missed === undefined ? null : <span class="quiet"> {missed}</span>}
         {trial.continues === undefined ? null
           : <span class="quiet"> from {trial.continues}</span>}</td>
-      <ValueCells values={[trial.value, ...valuesOf(trial, keys, cells)]} />
+      <ValueCells {...table} baseline={isBaseline ? undefined : baseline}
+        values={[trial.value, ...valuesOf(trial, keys, cells)]} />
       <td class="number">{duration(trial, stateOf(trial) === "running")}</td>
       <LineCell text={line} />
     </tr>
   );
 }
 
-function NestedRow({ subject, keys, nested }: TableProps & { nested: Nested }): JSX.Element {
+function NestedRow({ nested, ...table }: TableProps & { nested: Nested }): JSX.Element {
+  const { subject, keys } = table;
   const shown = ["metrics." + subject.metric, ...keys];
   if ("rest" in nested) {
     const { total, rows, error } = nested.rest;
@@ -167,7 +180,8 @@ function NestedRow({ subject, keys, nested }: TableProps & { nested: Nested }): 
         <a href={linkTo(["runs", child.run_id])}>{name}</a>
       </NameCells>
       <td><StateBadge state={stateOf(child)} /></td>
-      <ValueCells values={shown.map(splitKey).map(([kind, key]) => own(child[kind], key))} />
+      <ValueCells {...table}
+        values={shown.map(splitKey).map(([kind, key]) => own(child[kind], key))} />
       <td class="number">{duration(child, stateOf(child) === "running")}</td>
       <LineCell text={Object.entries(child.metrics)
         .filter(([key]) => !shown.includes("metrics." + key))
@@ -176,12 +190,13 @@ function NestedRow({ subject, keys, nested }: TableProps & { nested: Nested }): 
   );
 }
 
-function Actions({ subject, order, columns, isDefault }:
-Props & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
+function Actions({ subject, order, baseline, columns, isDefault }:
+TableProps & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
   const scope = subject.kind === "experiment" ? { experiments: subject.experiment_id ?? "" }
     : { parent: subject.id };
   return (
     <>
+      <BaselineChip name={baseline && trialName(subject, baseline.number, baseline.name)} />
       <CompareButton noun={subject.noun} />
       {window.winnowReport === undefined ? <ColumnChooser {...{ scope, columns }} /> : null}
       <Save choices={[
@@ -191,17 +206,32 @@ Props & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
   );
 }
 
+/** The baseline's row, wherever it is; undefined if it is not one of the subject's trials. */
+function useBaseline({ subject, order }: Props): Trial | undefined {
+  const id = field("baseline");
+  const { data: found } = useQuery<{ number: number[] }>(subject, id === "" ? undefined : "order",
+    { filter: `run_id = ${searchString(id)}` }, 0);
+  const numbers = id === "" ? "" : found?.number.join() ?? "";
+  // The order is renewed whenever results change.
+  const { data } = useLoad(async (signal) =>
+    (numbers === "" ? [] : await query<Trial[]>(subject, "rows", { numbers }, signal)),
+  [numbers, numbers !== "" && order.numbers]);
+  return data?.find((trial) => trial.run_id === id);
+}
+
 export function Trials(given: Props): JSX.Element {
   const { subject, order, rows, sort, selection } = given;
   const defaults = defaultKeys(given);
-  const columns = useChosenColumns(subject.id, defaults);
+  const columns = chosenColumns(defaults);
   const { keys = defaults } = columns;
   const [shown, setShown] = useState("");
-  const ids = itemsOf(shown).flatMap((number) => rows.row(Number(number))?.run_id ?? []);
+  const baseline = useBaseline(given);
+  const ids = [baseline, ...itemsOf(shown).map((number) => rows.row(Number(number)))]
+    .flatMap((trial) => trial?.run_id ?? []);
   const further = keys.filter((key) => !defaults.includes(key));
   const { data: cells } = useLoad((signal) => fetchCells(ids, further, signal),
     [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers]);
-  const props = { ...given, keys, cells };
+  const props = { ...given, keys, cells, baseline };
   const children = useChildren(subject, keys, itemsOf(field("open")));
   const items: (number | Nested)[] = children.size === 0 ? order.numbers
     : order.numbers.flatMap((number) =>
@@ -222,7 +252,7 @@ export function Trials(given: Props): JSX.Element {
   };
   return (
     <Card flush title={subject.logged ? "Runs" : "Trials"}
-      actions={<Actions {...given} columns={columns} isDefault={keys === defaults} />}
+      actions={<Actions {...props} columns={columns} isDefault={keys === defaults} />}
       note={order.whole ? order.numbers.length.toLocaleString("en-US") : undefined}>
       <Window total={items.length} screen={20} subject={selection + sort} busy={order.busy}
         row={row} onShow={onShow} head={<Head {...props} />} />

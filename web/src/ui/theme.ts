@@ -14,7 +14,7 @@ export function useDarkMode(): boolean {
   return dark.value;
 }
 
-/** The colour of the run at this index, the same in every plot and legend. */
+/** A colour of the palette. Runs get theirs from charts/colors.ts. */
 export function seriesColor(index: number): string {
   useDarkMode();
   return getComputedStyle(document.documentElement)

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares any runs: their values side by side, their curves overlaid, and their images.
 import type { JSX } from "preact";
-import { address, choose, field, itemsOf, linkTo, linkWith } from "../address";
+import { address, choose, field, itemsOf, linkTo } from "../address";
+import { useColors } from "../charts/colors";
+import { lineId } from "../charts/runs";
 import { RunCharts } from "../charts/sources";
 import { AddRun } from "../compare/add";
 import { CodeChanges } from "../compare/code";
@@ -36,23 +38,27 @@ JSX.Element {
 /** The runs are in the field `runs`, or `path` has a sweep and the numbers of its trials. */
 export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] }): JSX.Element {
   const references = itemsOf(sweep === undefined ? field("runs") : numbers);
+  const baseline = field("baseline");
   const { data } = usePolled((signal) =>
-    loadComparison(sweep, references.slice(0, COMPARED_MAX), signal), [references.join()],
-  (last) => (isLive(last) ? LIVE_MS : 0));
+    loadComparison(sweep, references.slice(0, COMPARED_MAX), baseline, signal),
+  [references.join(), baseline], (last) => (isLive(last) ? LIVE_MS : 0));
   const { runs = [], failures = [] } = data ?? {};
   const search = field("search");
   const all = field("all") === "1" || runs.length === 1;
   const served = window.winnowReport === undefined;
   const without = (run: ComparedRun): string => {
     const others = references.filter((reference) => reference !== run.reference).join(",");
-    return sweep === undefined ? linkWith({ runs: others })
-      : linkTo(["compare", sweep, others], Object.fromEntries(address.value.fields));
+    const fields = Object.fromEntries([...address.value.fields].filter(([name, value]) =>
+      name !== "baseline" || value !== run.run_id));
+    return sweep === undefined ? linkTo(["compare"], { ...fields, runs: others })
+      : linkTo(["compare", sweep, others], fields);
   };
-  const linkOf = (run: ComparedRun): string =>
-    linkTo(sweep === undefined ? ["runs", run.run_id] : ["sweeps", sweep, run.reference]);
+  const linkOf = ({ run_id: id, reference }: ComparedRun): string =>
+    linkTo(sweep === undefined || reference === id ? ["runs", id] : ["sweeps", sweep, reference]);
   const table = { runs, search, all, linkOf, without };
   const live = isLive({ runs });
   const ids = runs.map((run) => run.run_id);
+  useColors(ids.map(lineId));
   return (
     <>
       <PageHeader title={runs.length === 0 ? "Compare" : `Compare ${count(runs.length, "run")}`}
@@ -74,7 +80,8 @@ export function CompareView({ path: [sweep, numbers = ""] }: { path: string[] })
         <>
           {served && runs.every(({ isParent }) => isParent)
             ? <ComparedParents ids={ids} {...table} /> : null}
-          <Card flush title="Values" note={<><mark>Marked</mark> if unlike the first run</>}>
+          <Card flush title="Values" note={<><mark>Marked</mark> if unlike
+            the {ids.includes(baseline) ? "baseline" : "first run"}</>}>
             <ComparisonTable {...table} />
           </Card>
           {served ? <CodeChanges runs={runs} /> : null}

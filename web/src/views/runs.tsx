@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { address, field, itemsOf, linkTo } from "../address";
 import { useAnswer } from "../answer";
-import { COLUMNS_MAX, defaultsOf, useChosenColumns } from "../experiments/chosen_columns";
+import { chosenColumns, COLUMNS_MAX, defaultsOf } from "../experiments/chosen_columns";
 import { isKey, parseOrder } from "../experiments/keys";
 import { ALL_EXPERIMENTS, analysisLink } from "../experiments/experiment";
 import type { Query } from "../experiments/source";
@@ -11,6 +11,7 @@ import { RunTable } from "../experiments/table";
 import type { Experiment, Keys } from "../experiments/types";
 import { Failure } from "../failure";
 import { count } from "../format";
+import { useMemory } from "../memory";
 import { Loading, PageHeader, StateBadge } from "../ui";
 import { NotFound } from "./not_found";
 
@@ -67,7 +68,8 @@ export function RunsView({ path }: { path: string[] }): JSX.Element {
     ...(field("internal") === "1" ? { internal: "1" } : {}) };
   const keyScope = { ...scope, ...(field("parent") === "" ? {} : { parent: field("parent") }) };
   const { data: keys, error } = useAnswer<Keys>("keys", { ...keyScope, limit: 50 }, POLL_MS);
-  const columns = useChosenColumns(scope.experiments, keys && defaultsOf(keys));
+  useMemory(`experiment:${scope.experiments}`);
+  const columns = chosenColumns(keys && defaultsOf(keys));
   const unknown = all === undefined ? [] : ids.filter((id) => !found.some((one) => one.id === id));
   if (unknown.length > 0 || ids.length === 0) {
     return (
