@@ -11,6 +11,7 @@ import type { RunDetails } from "../types";
 import { Card, Empty, Loading } from "../ui";
 import { isRunning, runsOf } from "./runs";
 import type { ChartRuns } from "./runs";
+import { onlyHidden } from "./shown";
 import { Select, Workspace } from "./workspace";
 
 const LIVE_MS = 3000;
@@ -23,9 +24,9 @@ function Order({ source, names }: { source: ChartRuns; names: string[] }): JSX.E
   return (
     <div class="order">
       <Select label="Sort by" value={source.metric ?? ""} options={metrics.map((one) => [one, one])}
-        fields={(rank) => ({ rank, lines: "" })} />
+        fields={(rank) => ({ rank, lines: onlyHidden() })} />
       <Select label="using" value={field("using")} options={ORDERS}
-        fields={(using) => ({ using, lines: "" })} />
+        fields={(using) => ({ using, lines: onlyHidden() })} />
     </div>
   );
 }
@@ -36,9 +37,11 @@ interface SubjectProps {
   /** The `metric`, `goal` and `filter` of the view around it. */
   fields: Record<string, string>;
   live: boolean;
+  /** Names of parameters, the most important first. */
+  important?: string[] | undefined;
 }
 
-export function SubjectCharts({ of, fields, live }: SubjectProps): JSX.Element {
+export function SubjectCharts({ of, fields, live, important }: SubjectProps): JSX.Element {
   const [read = "", goal = ""] = field("using").split(" ");
   const chosen = field("rank") === "" ? fields
     : { filter: fields.filter ?? "", metric: field("rank") };
@@ -55,7 +58,7 @@ export function SubjectCharts({ of, fields, live }: SubjectProps): JSX.Element {
   return (
     <>
       {error === undefined ? null : <Failure error={error} />}
-      {data.runs.length > 0 ? <Workspace source={data} order={order} /> : (
+      {data.runs.length > 0 ? <Workspace source={data} {...{ order, important }} /> : (
         <Card><Empty title="Nothing to draw yet">Charts appear when a run
           {request.filter === undefined ? "" : " that matches the filter"} has a metric.
         </Empty></Card>

@@ -7,12 +7,14 @@ import { SubjectCharts } from "../charts/sources";
 import { ALL_EXPERIMENTS } from "../experiments/experiment";
 import { RunFilter } from "../experiments/filter";
 import type { Experiment } from "../experiments/types";
+import { useMemory } from "../memory";
 import { PageHeader } from "../ui";
 
 export function ExperimentCharts({ path: [id = ""] }: { path: string[] }): JSX.Element {
   const { data } = useAnswer<Experiment[]>("experiments");
   const label = data?.find((experiment) => experiment.id === id)?.name ?? id;
   const filter = field("filter").trim();
+  useMemory(`experiment:${id}`);
   return (
     <>
       <PageHeader title={`Charts of ${label}`}

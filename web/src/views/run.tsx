@@ -12,6 +12,7 @@ import { Files } from "../files/list";
 import { Lineage } from "../lineage/trees";
 import { WorkflowGraph } from "../lineage/workflow";
 import { useLoad, usePolled } from "../load";
+import { useMemory } from "../memory";
 import { Attempts } from "../run/attempts";
 import { Children, useChildren } from "../run/children";
 import { Header } from "../run/header";
@@ -145,6 +146,7 @@ export function RunView({ path }: { path: string[] }): JSX.Element {
   const [version, setVersion] = useState(0);
   const [every, setEvery] = useState(ENDED_MS);
   const { data, error } = useAnswer<RunDetails | Sweep>(place, {}, every, version);
+  useMemory(data !== undefined && "run_id" in data ? data.run_id : undefined);
   useEffect(() => {
     if (data !== undefined && "run_id" in data) {
       setEvery(isLive(data) ? LIVE_MS : ENDED_MS);

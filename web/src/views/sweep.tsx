@@ -7,6 +7,7 @@ import { useAnswer } from "../answer";
 import { Failure } from "../failure";
 import { shortened } from "../format";
 import { Lineage } from "../lineage/trees";
+import { useMemory } from "../memory";
 import { Analysis } from "../sweep/analysis";
 import { Header } from "../sweep/header";
 import { Matrix } from "../sweep/matrix";
@@ -38,6 +39,7 @@ export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Elem
   const [every, setEvery] = useState(pollMs(undefined));
   const { data, error } = useAnswer<Summary>(`sweeps/${encodeURIComponent(id)}/summary`,
     { ...requested, plotted: 1 }, every);
+  useMemory(data?.id);
   const plain = data && subjectOf(data);
   const withReason = useWaiting(plain?.logged === false ? [plain] : []);
   const subject = plain && withReason(plain);

@@ -102,6 +102,7 @@ export function Plots({ data, ...props }: Props): JSX.Element {
   return (
     <div class="plots grid" id="plots" role="tabpanel" aria-labelledby={`plot-tab-${openTab()}`}>
       {TABS[openTab()]?.[0] === "charts" ? <SubjectCharts of={props.subject.id} live={props.live}
+        important={(props.important ?? data?.params)?.map(({ name }) => name)}
         fields={{ ...props.subject.objective, filter: props.filter }} />
         : data === undefined ? PLACEHOLDER
           : <OpenPlots key={dark} {...{ ...props, data, history, parallel }} />}
