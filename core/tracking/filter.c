@@ -54,6 +54,7 @@ static void clause_fini(struct filter_clause *clause)
 {
     key_fini(&clause->key);
     mem_free(clause->text);
+    mem_free(clause->if_unknown);
     vec_destroy_all(&clause->list, mem_free);
 }
 
@@ -125,22 +126,37 @@ static enum err_code begin(struct parser *parser,
 
 /* ---- keys ---- */
 
+/* A key as it stands there. */
+struct key_words {
+    size_t at;
+    struct str entity;        /* empty: none */
+    struct filter_token name; /* only text, quote and at are used */
+};
+
 static enum err_code unknown_attribute(const struct parser *parser,
                                        enum filter_entity entity,
-                                       struct str name,
-                                       unsigned flags,
-                                       size_t at)
+                                       const struct key_words *words,
+                                       unsigned flags)
 {
+    struct str name = words->name.text;
+    size_t at = words->at;
+    bool is_bare = parser->of == FILTER_WINNOW && flags == FILTER_ATTR_WHERE
+                   && words->entity.len == 0;
     AUTO_STRBUF struct strbuf names = STRBUF_INIT(ERR_MSG_SIZE);
     const char *near = NULL;
     filter_attr_names(parser->of, entity, flags, name, &names, &near);
     const char *what = entity == FILTER_DATASET     ? "dataset field"
                        : flags == FILTER_ATTR_ORDER ? "attribute to order by"
+                       : is_bare                    ? "attribute, parameter or metric"
                                                     : "attribute";
     struct str cut = str_sub(name, 0, 40);
     if (near != NULL) {
         return filter_bad(&parser->lexer, at, "no %s '%.*s', did you mean '%s'?", what,
                           STR_ARG(cut), near);
+    }
+    if (is_bare) {
+        return filter_bad(&parser->lexer, at, "no %s '%.*s': a tag would be tags.%.*s",
+                          what, STR_ARG(cut), STR_ARG(cut));
     }
     if (parser->of == FILTER_WINNOW && entity == FILTER_ATTRIBUTE) {
         return filter_bad(&parser->lexer, at,
@@ -151,13 +167,6 @@ static enum err_code unknown_attribute(const struct parser *parser,
     return filter_bad(&parser->lexer, at, "no %s '%.*s' (%s)", what, STR_ARG(cut),
                       strbuf_cstr(&names));
 }
-
-/* A key as it stands there. */
-struct key_words {
-    size_t at;
-    struct str entity;        /* empty: none */
-    struct filter_token name; /* only text and quote are used */
-};
 
 static enum err_code make_key(const struct parser *parser,
                               const struct key_words *words,
@@ -184,7 +193,7 @@ static enum err_code make_key(const struct parser *parser,
     const struct filter_attr *attr =
         filter_attr_find(parser->of, kind, words->name.text, flags);
     if (attr == NULL) {
-        return unknown_attribute(parser, kind, words->name.text, flags, words->at);
+        return unknown_attribute(parser, kind, words, flags);
     }
     out->field = attr->field;
     return ERR_OK;
@@ -243,15 +252,34 @@ static enum err_code read_words(struct parser *parser, struct key_words *words)
     return words->name.text.len == 0 && quoted ? read_name(parser, words) : ERR_OK;
 }
 
-static enum err_code
-read_key(struct parser *parser, unsigned flags, struct filter_key *out)
+/* With `if_unknown_out`, a single token that is no key is a bare name: `model.lr`. */
+static enum err_code read_key(struct parser *parser,
+                              unsigned flags,
+                              struct filter_key *out,
+                              char **if_unknown_out)
 {
-    if (parser->token.kind != FILTER_TOKEN_WORD && !is_quoted(&parser->token)) {
+    const struct filter_token first = parser->token;
+    if (first.kind != FILTER_TOKEN_WORD && !is_quoted(&first)) {
         return expected(parser, "a key, such as metrics.loss or status");
     }
     struct key_words words;
     enum err_code code = read_words(parser, &words);
-    return code == ERR_OK ? make_key(parser, &words, flags, out) : code;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (if_unknown_out == NULL || words.name.at != first.at
+        || words.name.text.len == 0) {
+        return make_key(parser, &words, flags, out);
+    }
+    struct err unknown = { 0 };
+    struct parser probe = *parser;
+    probe.lexer.err = &unknown;
+    if (make_key(&probe, &words, flags, out) != ERR_OK) {
+        *out = (struct filter_key){ .entity = FILTER_PARAM,
+                                    .name = filter_token_text(&first) };
+        *if_unknown_out = mem_strdup(unknown.msg);
+    }
+    return ERR_OK;
 }
 
 /* ---- operators and values ---- */
@@ -396,13 +424,15 @@ static enum err_code read_text(struct parser *parser, struct filter_clause *clau
 {
     const struct filter_token *token = &parser->token;
     bool named = clause->key.name != NULL;
-    if (parser->of == FILTER_WINNOW && named && token->kind == FILTER_TOKEN_NUMBER
-        && (NUMBER_OPS >> clause->op & 1u) != 0) {
+    bool takes_number =
+        parser->of == FILTER_WINNOW && named && (NUMBER_OPS >> clause->op & 1u) != 0;
+    if (takes_number && token->kind == FILTER_TOKEN_NUMBER) {
         clause->number = token->number;
         return advance(parser);
     }
     if (token->kind != FILTER_TOKEN_TEXT) {
-        return expected(parser, "a quoted string");
+        return expected(parser, takes_number ? "a number or a quoted string"
+                                             : "a quoted string");
     }
     if ((TEXT_OPS >> clause->op & 1u) == 0) {
         return filter_bad(&parser->lexer, token->at,
@@ -420,7 +450,9 @@ static enum err_code read_text(struct parser *parser, struct filter_clause *clau
 
 static enum err_code read_clause(struct parser *parser, struct filter_clause *clause)
 {
-    enum err_code code = read_key(parser, FILTER_ATTR_WHERE, &clause->key);
+    enum err_code code =
+        read_key(parser, FILTER_ATTR_WHERE, &clause->key,
+                 parser->of == FILTER_WINNOW ? &clause->if_unknown : NULL);
     if (code != ERR_OK) {
         return code;
     }
@@ -513,7 +545,7 @@ enum err_code filter_order_parse(enum filter_of of,
     while (code == ERR_OK) {
         struct filter_order_key item = { .descending = false };
         size_t at = parser.token.at;
-        code = read_key(&parser, FILTER_ATTR_ORDER, &item.key);
+        code = read_key(&parser, FILTER_ATTR_ORDER, &item.key, NULL);
         if (code == ERR_OK) {
             code = check_order(&parser, order, &item.key, at);
         }

@@ -10,9 +10,9 @@
  *   value    := number | 'text' | "text"              a quote inside is doubled
  *   order_by := key [ASC | DESC] { "," key [ASC | DESC] }
  *
- * Keywords in any case. Without an entity the key is an attribute. Only the first dot
- * separates, so `metrics.val.loss` is the metric "val.loss". docs/reference/search.md
- * tells what each operator means. */
+ * Keywords in any case. Without an entity the key is an attribute, or in FILTER_WINNOW
+ * a bare name. Only the first dot separates, so `metrics.val.loss` is the metric
+ * "val.loss". docs/reference/search.md tells what each operator means. */
 #ifndef CORE_TRACKING_FILTER_H
 #define CORE_TRACKING_FILTER_H
 
@@ -117,6 +117,9 @@ struct filter_clause {
     /* Of IN and NOT IN, owned; may be empty, because run ids with an upper-case letter
      * are dropped as MLflow does (not so in FILTER_WINNOW). */
     VEC(char *) list;
+    /* Owned; only of a bare name such as `lr`, which is parsed as a parameter and which
+     * the store resolves: the error message if it is neither that nor a metric. */
+    char *if_unknown;
 };
 
 struct filter {

@@ -7,6 +7,7 @@
  * even if a damaged store has a cycle of parents. */
 #include "store/query/cell_labels.h"
 #include "store/query/results/run_results.h"
+#include "store/track/search_names.h"
 
 struct walk {
     struct db *db;
@@ -171,6 +172,7 @@ json_t *query_descendants(struct store_reader *reader, struct json_reader *args)
     AUTO_REF struct ref root = ref_find(reader, text);
     walk.root = walk.run = root.run;
     cell_labels_apply(walk.db, root.run, &search.filter);
+    search_resolve_names(walk.db, &search.filter, root.run, NULL, 0);
     if (search.token != NULL) {
         walk_resume(&walk, search.token);
     } else if (!with_root) {

@@ -7,6 +7,7 @@
 #include "store/query/cell_labels.h"
 #include "store/query/internal.h"
 #include "store/query/results/run_results.h"
+#include "store/track/search_names.h"
 
 /* Rows asked for at once: a few screens. */
 #define ROWS_MAX 500
@@ -221,6 +222,8 @@ json_t *query_order(struct store_reader *reader, struct json_reader *args)
     subject_open(reader, &given, &subject);
     search.parent = subject.run;
     cell_labels_apply(&reader->db, subject.run, &search.filter);
+    search_resolve_names(&reader->db, &search.filter, subject.run, &subject.experiment,
+                         1);
     /* The first screen comes from an index at once; all of them take longer. */
     if (json_object_get(args->object, "max_results") == NULL) {
         search.max = TRIALS_MAX;

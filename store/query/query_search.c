@@ -8,6 +8,7 @@
 #include "base/json_reader.h"
 #include "store/query/cell_labels.h"
 #include "store/query/results/run_results.h"
+#include "store/track/search_names.h"
 
 /* MLflow's limits and default. */
 #define PAGE_RUNS_MAX     50000
@@ -156,6 +157,9 @@ json_t *query_search(struct store_reader *reader, struct json_reader *args)
     search.below = below_ref.run;
     search.repeats_apart = search.parent == 0 && !names_one_run(&search.filter);
     cell_labels_apply(&reader->db, search.parent, &search.filter);
+    search_resolve_names(&reader->db, &search.filter,
+                         search.parent != 0 ? search.parent : search.below,
+                         search.experiments.ptr, search.experiments.len);
     return answer(reader, &search, "runs", SQL_RUN_ONE, push_runs);
 }
 
@@ -207,6 +211,8 @@ json_t *query_search_trials(struct store_reader *reader, struct json_reader *arg
     subject_open(reader, &given, &subject);
     search.parent = subject.run;
     cell_labels_apply(&reader->db, subject.run, &search.filter);
+    search_resolve_names(&reader->db, &search.filter, subject.run, &subject.experiment,
+                         1);
     if (subject.members != NULL && !search.best_first) {
         return members_search_page(&subject, &search, metrics);
     }

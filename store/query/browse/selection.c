@@ -6,6 +6,7 @@
 
 #include "base/base.h"
 #include "store/query/browse/arguments.h"
+#include "store/track/search_names.h"
 
 /* ---- arguments ---- */
 
@@ -78,6 +79,10 @@ struct selection selection_read(struct store_reader *reader, struct json_reader 
     }
     json_read_opt_str(args, "parent", &parent);
     read_experiments(&selection, args);
+    /* Not below the parent, because all levels of a tree must read a name alike. */
+    search_resolve_names(&reader->db, &selection.search.filter, 0,
+                         selection.search.experiments.ptr,
+                         selection.search.experiments.len);
     AUTO_REF struct ref ref = ref_find(reader, parent);
     selection.search.parent = ref.run;
     selection.has_first_run =

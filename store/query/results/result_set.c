@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* result_set.c – chooses the objective, and decides which runs are results. */
+#include "core/tracking/tracking.h"
 #include "store/query/cell_labels.h"
 #include "store/query/results/results.h"
+#include "store/track/search_names.h"
 
 #include <math.h>
 
@@ -375,6 +377,22 @@ static const struct result_run *tested_run(const struct result_run *run,
     return run->repeat > 1 && run->parent != NULL ? run->parent : run;
 }
 
+/* Whether a bare name is a parameter of these runs; see search_names.h. */
+static bool names_param(struct result_set *set, const struct filter_clause *clause)
+{
+    const struct result_param *param = run_table_param(&set->results, clause->key.name);
+    bool found = false;
+    for (size_t i = 0; param != NULL && i < set->results.runs.len && !found; i++) {
+        const struct result_value *value = value_list_find(
+            &tested_run(set->results.runs.ptr[i], param)->values, param);
+        double number = 0;
+        found = value != NULL
+                && (!filter_is_numeric(clause)
+                    || num_parse_f64(str_from(value->text), &number) == ERR_OK);
+    }
+    return found;
+}
+
 static void apply_clause(struct result_set *set, const struct filter_clause *clause)
 {
     const struct result_param *param =
@@ -445,6 +463,9 @@ struct result_set result_set_read(struct store_reader *reader,
             && set.choice.metric != NULL && set.choice.metric_source != CHOICE_FILE) {
             clause.key =
                 (struct filter_key){ FILTER_METRIC, .name = set.choice.metric };
+        }
+        if (clause.if_unknown != NULL) {
+            search_resolve_name(&reader->db, &clause, names_param(&set, &clause));
         }
         apply_clause(&set, &clause);
     }

@@ -35,8 +35,39 @@ def trials(lab):
     equal(numbers(lab, "--state", "failed"), [])
     lab.fails("trials", "--filter", "params.x >= 4 and valeu < 43",
               says=["column 19", "valeu", "did you mean 'value'?"])
-    lab.fails("trials", "--filter", "x > 4", says="params.x")
     lab.fails("trials", "--order-by", "value down", says=["order_by, column 7", "DESC"])
+
+
+def bare_names(lab):
+    """`loss` is a parameter, a metric or both, depending on the sweep."""
+    for name, space, output in [
+            ("rates", "{loss: {int: [1, 2]}, model.lr: [3]}", "loss=$((3 - {loss})) lr={model.lr}"),
+            ("kinds", "{loss: [l1, l2]}", "loss=$(echo {loss} | cut -c2)")]:
+        lab.winnow("run", "-q", lab.write("bare.yaml", f"""sweep: 1
+name: {name}
+command: [sh, -c, 'echo {output}']
+objective: {{metric: loss}}
+space: {space}
+search: {{sampler: grid}}
+"""))
+    sweep(lab)
+
+    def losses(name, condition):
+        return [t["params"]["loss"] for t in lab.json("trials", name, "--filter", condition)]
+
+    equal(numbers(lab, "--filter", "x = 1 and `y` > 2 and loss < 8"), [13, 14])
+    equal(losses("rates", "loss < 2 and model.lr = 3"), [1], "the parameter comes first")
+    equal(losses("rates", "metrics.loss < 2"), [2])
+    equal(losses("kinds", "loss > 1"), ["l2"], "this parameter is no number")
+    equal(losses("kinds", "loss = 'l1'"), ["l1"])
+    equal(len(lab.json("runs", "--filter", "model.lr < 4")), 2)
+    equal(len(lab.json("runs", "--parent", "kinds", "--filter", "loss > 1")), 1)
+    for name, condition, full in [("kinds", "loss > 1", "metrics."), ("rates", "loss < 2", "params.")]:
+        equal(lab.json("table", name, "--filter", condition),
+              lab.json("table", name, "--filter", full + condition))
+    lab.fails("trials", "--filter", "zzz > 4", says="no attribute, parameter or metric 'zzz'")
+    lab.fails("table", "--filter", "parms.x > 4", says="no entity 'parms'")
+    lab.fails("trials", "--filter", "lr = 'a'", says="is a metric")
 
 
 def pages(lab):
@@ -161,4 +192,4 @@ def export(lab):
 
 
 if __name__ == "__main__":
-    main(trials, pages, runs, mlflow, compare, compare_setups, export)
+    main(trials, bare_names, pages, runs, mlflow, compare, compare_setups, export)
