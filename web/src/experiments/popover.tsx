@@ -2,6 +2,7 @@
 // A button that opens a panel below itself, above the rest of the page.
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEscape } from "../ui";
 
 interface Props {
   label: string;
@@ -19,6 +20,7 @@ export function Popover({ label, text = label, disabled = false, children }: Pro
     setOpen(false);
     button.current?.focus();
   };
+  useEscape(open, close);
   useLayoutEffect(() => {
     const element = panel.current;
     if (element === null) {
@@ -30,7 +32,9 @@ export function Popover({ label, text = label, disabled = false, children }: Pro
     const listeners = new AbortController();
     for (const type of ["pointerdown", "focusin"]) {
       document.addEventListener(type, ({ target }) => {
-        setOpen(element.parentElement?.contains(target as Node) === true);
+        if (element.parentElement?.contains(target as Node) !== true) {
+          setOpen(false);
+        }
       }, { signal: listeners.signal });
     }
     return () => {
@@ -38,11 +42,7 @@ export function Popover({ label, text = label, disabled = false, children }: Pro
     };
   }, [open]);
   return (
-    <div class="popover" onKeyDown={(event) => {
-      if (event.key === "Escape") {
-        close();
-      }
-    }}>
+    <div class="popover">
       <button ref={button} aria-expanded={open} aria-haspopup="dialog" disabled={disabled}
         title={label} aria-label={label} onClick={() => {
           setOpen(!open);

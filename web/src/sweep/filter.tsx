@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { choose } from "../address";
+import { useEscape } from "../ui";
 import { complete } from "./complete";
 import type { Completion, Words } from "./complete";
 
@@ -13,7 +14,7 @@ interface Props extends Words {
   onType?: (typed: string) => void;
 }
 
-const EXAMPLE = "value < 0.1 and params.lr > 0.01";
+const EXAMPLE = "value < 0.1 and lr > 0.01";
 const NONE: Completion = { from: 0, items: [] };
 
 export function Filter({ text, example = EXAMPLE, onType, ...words }: Props): JSX.Element {
@@ -25,6 +26,9 @@ export function Filter({ text, example = EXAMPLE, onType, ...words }: Props): JS
     setTyped(text);
   }, [text]);
   const { from, items } = open ? complete(typed, words) : NONE;
+  useEscape(open, () => {
+    setOpen(false);
+  });
   const submit = (): void => {
     setOpen(false);
     if (field.current !== null && field.current.value !== text) {
@@ -46,8 +50,6 @@ export function Filter({ text, example = EXAMPLE, onType, ...words }: Props): JS
     } else if (event.key === "Enter") {
       submit();
       return;
-    } else if (event.key === "Escape" && open) {
-      setOpen(false);
     } else {
       return;
     }

@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { useId, useState } from "preact/hooks";
 import { useAnswer } from "../answer";
+import { useEscape } from "../ui";
 import type { Subject } from "./subject";
 
 const LIST_MAX = 30;
@@ -36,6 +37,9 @@ function MetricSearch({ subject, label, value, onChoose }: Props): JSX.Element {
     setTyped(text);
     setActive(0);
   };
+  useEscape(open, () => {
+    search(undefined);
+  });
   const take = (metric: string): void => {
     search(undefined);
     onChoose(metric);
@@ -51,8 +55,6 @@ function MetricSearch({ subject, label, value, onChoose }: Props): JSX.Element {
       document.getElementById(`${id}-${next}`)?.scrollIntoView({ block: "nearest" });
     } else if (event.key === "Enter" && open && match !== undefined) {
       take(match);
-    } else if (event.key === "Escape") {
-      search(undefined);
     }
   };
   return (
