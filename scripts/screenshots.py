@@ -52,13 +52,13 @@ def views(winnow: str) -> list[tuple[str, str, int]]:
     compared = ",".join([best, *(trial["run_id"] for trial in finished[:2])])
     lines = ",".join(run_id[:10] for run_id in [best, *(trial["run_id"] for trial in finished[:4])])
     return [
-        ("web", "sweeps/train", 785),
-        ("slices", "sweeps/train?plot=parameters", 868),
+        ("web", "sweeps/train?plot=overview", 740),
+        ("slices", "sweeps/train?plot=parameters", 822),
         ("charts", f"sweeps/train?plot=charts&lines={lines}", 880),
-        ("front", "sweeps/few-terms", 1072),
-        ("trial", f"runs/{best}", 886),
+        ("front", "sweeps/few-terms?plot=overview", 1044),
+        ("trial", f"runs/{best}", 720),
         ("compare", f"compare?runs={compared}", 1016),
-        ("runs", "experiments/0?filter=params.lr%20%3C%200.01", 600),
+        ("runs", "experiments/0?filter=lr%20%3C%200.01", 600),
     ]
 
 

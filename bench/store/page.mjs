@@ -237,7 +237,7 @@ async function drag(page, times) {
 
 /** In the page: opens a tab, and returns the milliseconds until its plots were last drawn. */
 async function drawsPlots([tab, plots]) {
-  const begin = tab === 0 ? 0 : performance.now();
+  const begin = tab === "overview" ? 0 : performance.now();
   document.querySelector(`#plot-tab-${tab}`).click();
   let last = 0;
   for (let quiet = 0; quiet < 30; quiet++) {
@@ -251,7 +251,7 @@ async function drawsPlots([tab, plots]) {
 }
 
 /** The number of plots in each tab. */
-const TABS = { overview: 2, curves: 1, parameters: 2, timeline: 1 };
+const TABS = { overview: 2, charts: 1, parameters: 2, timeline: 1 };
 
 const rows = [];
 const median = (three) => three.toSorted((a, b) => a - b)[1];
@@ -265,10 +265,10 @@ async function size(browser, trials) {
     await page?.context().close();
     page = await (await browser.newContext({ viewport: { width: 1400, height: 1000 } })).newPage();
     await prepare(page);
-    await page.goto(`${server.url}/#/sweeps/last`);
+    await page.goto(`${server.url}/#/sweeps/last?plot=overview`);
     paints["first paint"].push(await page.evaluate(() => window.settled()));
-    for (const [tab, [name, plots]] of Object.entries(TABS).entries()) {
-      (paints[name] ??= []).push(await page.evaluate(drawsPlots, [tab, plots]));
+    for (const [name, plots] of Object.entries(TABS)) {
+      (paints[name] ??= []).push(await page.evaluate(drawsPlots, [name, plots]));
     }
   }
   await page.getByRole("tab", { name: "Overview" }).click();
@@ -453,10 +453,10 @@ async function visit(browser, address, ready) {
 const transferred = () => [...performance.getEntriesByType("navigation"), ...performance.getEntriesByType("resource")]
   .reduce((sum, { encodedBodySize }) => sum + encodedBodySize, 0);
 
-/** In the page: when the chart of all curves was painted. */
+/** In the page: when the first chart was painted. */
 const curvesPainted = () => new Promise((done) => {
   const check = () => {
-    const chart = document.querySelector('[role=img][aria-label$="by step"]');
+    const chart = document.querySelector('[role=img][aria-label$="over steps"]');
     chart?.scrollIntoView({ block: "nearest" }); // A chart is drawn only near the window.
     if (chart?.querySelector("canvas") == null) {
       requestAnimationFrame(check);
@@ -488,26 +488,12 @@ async function logged(browser, total) {
     }
     await page.context().close();
   }
-  const { page, time } = await visit(browser, `${server.url}/#/sweeps/curves?plot=curves`, curvesPainted);
-  results["1,000 curves"] = { "first paint": time,
+  const { page, time } = await visit(browser, `${server.url}/#/sweeps/curves`, curvesPainted);
+  results["charts of 1,000 runs"] = { "first paint": time,
     transferred: `${Math.round(await page.evaluate(transferred) / 1000)} kB` };
   await page.context().close();
-  results["1,000 curves"].expand = await openCurves(browser, `${server.url}/#/sweeps/curves`);
   console.table(results);
   await stop(server.child);
-}
-
-/** From the click on the tab of the curves, on a page that shows its overview. */
-async function openCurves(browser, address) {
-  const { page } = await visit(browser, address, () => window.settled(true));
-  await page.locator("canvas").first().waitFor();
-  const start = await page.getByText("Learning curves").first().evaluate((tab) => {
-    tab.click();
-    return performance.now();
-  });
-  const time = await page.evaluate(curvesPainted) - start;
-  await page.context().close();
-  return ms(time);
 }
 
 // ---- what people come for ----

@@ -24,16 +24,12 @@
 #define REPORT_POINTS    60000
 #define CURVE_POINTS_MIN 10
 #define CURVE_POINTS_MAX 300
-/* In the plot of all curves, each gets its share, or else the minimum. */
-#define PLOT_POINTS_MIN 50
-#define PLOT_POINTS     16000
 /* Other logs than those of the first trials and the failed ones get a quarter. */
 #define LONG_OUTPUTS 5
 #define OUTPUT_BYTES INT64_C(65536)
 /* Of all embedded files; the best trials come first. */
 #define FILE_BYTES ((uint64_t)5 * 1024 * 1024)
 /* As the page requests them for its plots. */
-#define ALL_CURVES_MAX      1000
 #define ATTEMPTS_LISTED_MAX 5000
 #define TABLE_ROWS          1000
 #define PLOT_ROWS           4000
@@ -94,9 +90,6 @@ static void add_plot(struct page_data *report,
     json_put_optional(args, "parameter", parameter);
     json_put_optional(args, "with", with);
     json_put_i64(args, "limit", limit);
-    json_put_i64(args, "points",
-                 max_i64(PLOT_POINTS_MIN,
-                         PLOT_POINTS / (int64_t)(json_array_size(report->trials) + 1)));
     add_response(report, key, "plot", args);
 }
 
@@ -120,7 +113,6 @@ static void add_plots(struct page_data *report)
     add_plot(report, "history", NULL, NULL, PLOT_ROWS);
     add_plot(report, "parallel", NULL, NULL, PLOT_ROWS);
     add_plot(report, "front", NULL, NULL, PLOT_ROWS);
-    add_plot(report, "curves", NULL, NULL, ALL_CURVES_MAX);
     add_plot(report, "timeline", NULL, NULL, ATTEMPTS_LISTED_MAX);
     add_part(report, "allocation", NULL);
 }
@@ -379,8 +371,10 @@ static void add_figures(struct page_data *report, const json_t *choices)
 static void add_script(const char *text, size_t len, struct strbuf *out)
 {
     for (size_t i = 0; i < len; i++) {
+        const struct str rest = { .ptr = text + i, .len = len - i };
         bool ends =
-            text[i] == '<' && i + 1 < len && (text[i + 1] == '/' || text[i + 1] == '!');
+            text[i] == '<'
+            && (str_starts(rest, STR_LIT("</")) || str_starts(rest, STR_LIT("<!--")));
         strbuf_add(out, ends ? "\\u003c" : text + i, ends ? 6 : 1);
     }
 }

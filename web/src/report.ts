@@ -2,7 +2,7 @@
 // Serves requests from the data that `winnow report` embeds in the page. It also sorts and filters
 // trials, which the server does otherwise.
 import { cell } from "./format";
-import type { Trial } from "./types";
+import type { Summary, Trial } from "./types";
 
 export interface Report {
   sweep: string;
@@ -20,7 +20,7 @@ declare global {
 
 type Key = (trial: Trial) => unknown;
 
-function keyOf(name: string): Key {
+function keyOf(name: string, objective: unknown): Key {
   const param = /^params\.`?(.+?)`?$/.exec(name)?.[1];
   if (param !== undefined) {
     return (trial) => trial.params[param];
@@ -28,19 +28,21 @@ function keyOf(name: string): Key {
   if (name === "state") {
     return (trial) => (trial.excluded === true ? "excluded" : trial.state);
   }
-  const metric = /^metrics\.`?(.+?)`?$/.exec(name)?.[1];
-  return (trial) => (metric === undefined ? trial[name as keyof Trial] : trial.values?.[metric]);
+  const [, prefix, key = ""] = /^(metrics\.)?`?(.+?)`?$/.exec(name) ?? [];
+  const metric: Key = (trial) => (key === objective ? trial.value : trial.values?.[key]);
+  return prefix !== undefined ? metric
+    : (trial) => trial[key as keyof Trial] ?? trial.params[key] ?? metric(trial);
 }
 
 /** What the page itself asks for: conditions with AND between. */
-function conditionOf(text: string): (trial: Trial) => boolean {
-  const found = /^(params\.`[^`]+`|params\.\S+|\w+)\s*(<=|>=|!=|=|<|>|IN)\s*(.+)$/is
+function conditionOf(text: string, objective: unknown): (trial: Trial) => boolean {
+  const found = /^((?:\w+\.)?`[^`]+`|[^\s<>=!]+)\s*(<=|>=|!=|=|<|>|\bIN)\s*(.+)$/is
     .exec(text.trim());
   const [, name = "", sign = "", given = ""] = found ?? [];
   if (found === null) {
     throw new Error(`unsupported filter '${text}': use a comparison such as value < 0.1`);
   }
-  const key = keyOf(name);
+  const key = keyOf(name, objective);
   const texts = [...given.matchAll(/'((?:[^']|'')*)'/g)]
     .map((match) => (match[1] ?? "").replaceAll("''", "'"));
   const number = Number(given);
@@ -67,16 +69,18 @@ function compare(a: unknown, b: unknown): number {
     : cell(a).localeCompare(cell(b));
 }
 
-function order(trials: Trial[], filter: string, by: string | undefined): number[] {
+function order({ sweep, answers, trials }: Report, filter: string, by: string | undefined):
+number[] {
+  const { metric: objective } = answers[`sweeps/${sweep}/summary`] as Summary;
   // An AND within quotes separates nothing.
   const conditions = [...filter.matchAll(/((?:'[^']*'|`[^`]*`|.)+?)(?:\s+AND\s+|$)/gis)]
-    .map(([, text = ""]) => conditionOf(text));
+    .map(([, text = ""]) => conditionOf(text, objective));
   const found = trials.filter((trial) => conditions.every((fits) => fits(trial)));
   if (by === undefined) {
     return found.map((trial) => trial.number);
   }
   const [name = "number", down] = by.split(/ (?=desc$)/);
-  const key = keyOf(name === "" ? "number" : name);
+  const key = keyOf(name === "" ? "number" : name, objective);
   const sign = down === undefined ? 1 : -1;
   return found
     .sort((a, b) => (key(a) === undefined || key(b) === undefined ? compare(key(a), key(b))
@@ -92,13 +96,13 @@ function numbersOf(fields: URLSearchParams): Set<number> {
 }
 
 /** A route below `sweeps/ID/`. The report has one metric and goal, so these fields are ignored. */
-function aboutSubject({ sweep, answers, trials }: Report, route: string, fields: URLSearchParams):
-unknown {
+function aboutSubject(report: Report, route: string, fields: URLSearchParams): unknown {
+  const { sweep, answers, trials } = report;
   const embedded = answers[`sweeps/${sweep}/${route}`];
   const wanted = numbersOf(fields);
   switch (route) {
     case "order": {
-      const number = order(trials, fields.get("filter") ?? "",
+      const number = order(report, fields.get("filter") ?? "",
         fields.has("best") ? undefined : fields.get("order_by") ?? "")
         .slice(0, Number(fields.get("max_results") ?? trials.length));
       const ranked = new Set(trials.filter(hasResult).map((trial) => trial.number));

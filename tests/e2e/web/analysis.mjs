@@ -80,31 +80,22 @@ const legend = (plot) => plot.getByLabel("legend").getByRole("listitem").allInne
 const svg = async (plot) => (await saved(plot.getByRole("button", { name: "SVG" }))).toString();
 const textsOf = (picture) => [...picture.matchAll(/<text[^>]*>([^<]*)</g)].map(([, text]) => text);
 
-test("learning curves name their trials, and a drag selects them everywhere", async () => {
+test("a sweep with curves opens on its charts, which show the selected trials", async () => {
   const requests = [];
   page.on("request", (request) => requests.push(request.url()));
   await open("sweeps/grid");
+  await page.getByText("5 of 16 shown").waitFor();
   await settled();
-  assert.deepEqual(requests.filter((url) => /kind=(curves|slice|contour|timeline)/.test(url)), []);
-  await tab("Learning curves");
-  const curves = figure("loss of all trials by step");
-  const [best] = numbersOf(({ n, opt }) => n === 1 && opt === "a");
-  assert.match(await tooltip(curves, on(1, 0, 1), on(9.5, 10, 100)),
-    new RegExp(`^trial ${best} finished step 1: 10 loss 10 n 1 opt a`));
-  assert.deepEqual(await legend(curves), ["best", "failed", "finished"]);
-  await drag(curves, [0.94, on(26, 10, 100)], [0.995, on(46, 10, 100)]);
-  assert.deepEqual(await listed(), numbersOf(({ n }) => n === 3 || n === 4));
-  await page.reload();
-  await page.getByText("4 of 16 trials selected").waitFor();
-  await settled();
-  assert.deepEqual(await legend(curves), ["finished", "not selected"]);
-  await button("Clear").click();
-  await page.getByLabel("Log scale").check();
-  assert.ok(textsOf(await svg(curves)).includes("loss (log)"));
-  await point(curves, on(1, 0, 1), on(-0.01, 0, 1));
-  await page.mouse.down();
-  await page.mouse.up();
-  await page.getByRole("heading", { name: `grid/${best}` }).waitFor();
+  assert.deepEqual(requests.filter((url) => /kind=/.test(url)), []);
+  await tab("Overview");
+  await drag(figure("parameters of all trials and loss"), [0.12, on(4.5, 1, 8)], [0.13, 1]);
+  await tab("Charts");
+  await page.getByText("8 of 8 shown").waitFor();
+  await open("sweeps/grid?plot=curves&trials=2-3,15");
+  await page.getByText("3 of 16 shown").waitFor();
+  for (const number of [2, 3, 15]) {
+    assert.ok(await page.getByLabel(`Show grid/${number}`, { exact: true }).isChecked());
+  }
 });
 
 test("slice and contour open on the most important parameter and follow the filter", async () => {
@@ -121,8 +112,8 @@ test("slice and contour open on the most important parameter and follow the filt
   await drag(contour, [0.5, 0.6], [0.5, 0.95]);
   assert.deepEqual(await listed(), numbersOf(({ n, opt }) => (n === 2 || n === 3) && opt === "b"));
   await button("Clear").click();
-  await page.getByRole("searchbox").fill("state = 'failed'");
-  await page.getByRole("searchbox").press("Enter");
+  await page.getByRole("searchbox", { name: "Filter" }).fill("state = 'failed'");
+  await page.getByRole("searchbox", { name: "Filter" }).press("Enter");
   await page.getByText("2 of 16 trials selected").waitFor();
   assert.deepEqual(await legend(slice), ["estimated mean", "failed", "not selected"]);
   await page.getByLabel("parameter", { exact: true }).selectOption("opt");
@@ -131,7 +122,7 @@ test("slice and contour open on the most important parameter and follow the filt
 });
 
 test("parallel coordinates and the timeline select, too", async () => {
-  await open("sweeps/grid");
+  await open("sweeps/grid?plot=overview");
   await drag(figure("parameters of all trials and loss"), [0.12, on(6.5, 1, 8)], [0.13, 1]);
   assert.deepEqual(await listed(), numbersOf(({ n }) => n >= 7));
   await button("Clear").click();
@@ -228,16 +219,17 @@ test("metrics are searched if there are many; new runs keep selection and zoom",
     metrics: { val_loss: [9, i], ...more } });
   await child(1, many);
   await child(2, { zeta_error: 3 });
-  await open(`sweeps/${parent}?plot=curves&filter=params.x>1`);
-  const curves = figure("val_loss of all runs by step");
-  await curves.getByRole("button", { name: "Zoom" }).click();
-  await drag(curves, [0.5, 0.01], [0.99, 0.5]);
-  const ticks = textsOf(await svg(curves));
+  await open(`sweeps/${parent}?plot=overview&filter=x>1`);
+  const history = figure("val_loss of each run");
+  await history.getByRole("button", { name: "Zoom" }).click();
+  await drag(history, [0.5, 0.01], [0.99, 0.4]);
+  const ticks = async () => textsOf(await svg(history)).filter((text) => /^[\d.]+$/.test(text));
+  const zoomed = await ticks();
   await child(3);
-  await page.getByText("3 curves").waitFor();
   await page.getByText("2 of 3 runs selected").waitFor();
-  assert.deepEqual(textsOf(await svg(curves)), ticks);
-  assert.ok(!ticks.includes("8"));
+  await settled();
+  assert.deepEqual(await ticks(), zoomed);
+  assert.ok(!zoomed.includes("2"));
   await page.getByRole("combobox", { name: "objective metric" }).fill("1299");
   await page.getByRole("option", { name: "m1299_loss" }).click();
   await page.getByLabel("best run").getByText("No selected run has a result").waitFor();
@@ -275,8 +267,11 @@ test("runs without metrics, and a report of logged runs", async () => {
   assert.equal(await page.evaluate(() => window.broken), undefined);
   winnow("report", study, "-o", "study.html");
   await page.goto(`file://${directory}/study.html`);
-  await tab("Learning curves");
-  assert.match(await tooltip(figure("val_loss of all runs by step"), on(1, 0, 1), on(170, 1, 170)), /^try-17/);
+  await page.getByRole("img", { name: "val_loss over steps" }).locator("canvas").waitFor();
+  await page.getByRole("searchbox", { name: "Filter" }).fill("lr < 0.001 and val_loss < 2.5");
+  await page.getByRole("searchbox", { name: "Filter" }).press("Enter");
+  await page.getByText("3 of 18 shown").waitFor();
+  await button("Clear").click();
   await tab("Parameters");
   await page.getByText("estimated mean", { exact: true }).waitFor();
   await page.getByLabel("best run").getByRole("link", { name: "try-4" }).click();

@@ -130,6 +130,6 @@ test("a comparison has the diff of the code, and a report the images", async () 
   assert.equal(await page.locator(".diff .removed").innerText(), "-echo loss=1");
   assert.equal(await page.locator(".diff .added").innerText(), "+echo loss=2");
   winnow("report", "two", "-o", "two.html");
-  await page.goto(`file://${directory}/two.html#/sweeps/${json("show", "two").id}/0`);
+  await page.goto(`file://${directory}/two.html#/sweeps/${json("show", "two").id}/0?at=files`);
   await page.waitForFunction(() => document.querySelector(".gallery img")?.naturalWidth === 7);
 });

@@ -32,6 +32,7 @@ budget: {trials: TRIALS, failures: {first: 0, max: 100%}}
 `;
 
 const crumbs = () => page.getByRole("navigation", { name: "breadcrumbs" }).getByRole("listitem");
+const tab = (name) => page.getByRole("tab", { name }).click();
 const card = (name) =>
   page.locator(".card").filter({ has: page.getByRole("heading", { name, exact: true }) });
 
@@ -64,21 +65,21 @@ test("the server sorts and filters, and the address keeps it", async () => {
   await open("sweeps/digits");
   await page.getByRole("button", { name: "depth" }).click();
   // For longer than the page takes to look again.
-  await page.getByRole("searchbox").pressSequentially("params.depth >= 7", { delay: 100 });
-  await page.getByRole("searchbox").press("Enter");
+  await page.getByRole("searchbox", { name: "Filter" }).pressSequentially("params.depth >= 7", { delay: 100 });
+  await page.getByRole("searchbox", { name: "Filter" }).press("Enter");
   await page.waitForFunction(() => [...document.querySelectorAll(".window tbody tr")].length > 2 &&
     [...document.querySelectorAll(".window tbody tr")].every((row) => /\t[78]\t/.test(row.innerText)));
   assert.match(page.url(), /sort=params.*filter=|filter=.*sort=/);
   await page.reload();
-  assert.equal(await page.getByRole("searchbox").inputValue(), "params.depth >= 7");
-  await page.getByRole("searchbox").fill("params.depth >=");
-  await page.getByRole("searchbox").press("Enter");
+  assert.equal(await page.getByRole("searchbox", { name: "Filter" }).inputValue(), "params.depth >= 7");
+  await page.getByRole("searchbox", { name: "Filter" }).fill("params.depth >=");
+  await page.getByRole("searchbox", { name: "Filter" }).press("Enter");
   await page.getByRole("alert").waitFor();
 });
 
 test("the filter says what may come next", async () => {
   await open("sweeps/digits");
-  const field = page.getByRole("searchbox");
+  const field = page.getByRole("searchbox", { name: "Filter" });
   const next = (name) => page.getByRole("option", { name, exact: true });
   await page.locator(".plots canvas").first().waitFor();
   await field.pressSequentially("dep");
@@ -100,7 +101,7 @@ test("the filter says what may come next", async () => {
 });
 
 test("tables and plots are saved as files", async () => {
-  await open("sweeps/digits?filter=params.depth+%3D+3&sort=number");
+  await open("sweeps/digits?filter=params.depth+%3D+3&sort=number&plot=overview");
   await page.waitForFunction(() => document.querySelector(".window")?.ariaBusy === "false" &&
     [...document.querySelectorAll(".window tbody tr")].every((row) => /\t3\t/.test(row.innerText)));
   const button = (name) => page.getByRole("button", { name, exact: true });
@@ -167,7 +168,7 @@ test("a directory of artifacts is saved as one archive", async () => {
   for (const [path, body] of Object.entries(files)) {
     await fetch(`${url}/api/2.0/mlflow-artifacts/artifacts/0/${run}/artifacts/${path}`, { method: "PUT", body });
   }
-  await open(`runs/${run}`);
+  await open(`runs/${run}?at=files`);
   const input = await saved(page.locator(".file", { hasText: "out/" }).getByRole("button", { name: "TAR" }));
   const target = join(directory, "unpacked");
   mkdirSync(target);
@@ -178,7 +179,7 @@ test("a directory of artifacts is saved as one archive", async () => {
 });
 
 test("a drag selects everywhere", async () => {
-  await open("sweeps/digits");
+  await open("sweeps/digits?plot=overview");
   const plot = await page.locator(".plots canvas").nth(1).boundingBox();
   await page.mouse.move(plot.x + plot.width * 0.3, plot.y + 120);
   await page.mouse.down();
@@ -253,9 +254,11 @@ test("sweeps are ticked and compared by their results", async () => {
 test("runs: curves, output, next one; comparison", async () => {
   await open("sweeps/digits/3");
   await page.getByRole("img", { name: "acc over steps" }).locator("canvas").waitFor();
+  await tab("Output");
   await page.getByText("begins with <img").waitFor();
   await page.getByRole("link", { name: "4 ›" }).click();
   await page.getByRole("heading", { name: "digits/4" }).waitFor();
+  await page.getByRole("tab", { name: "Output", selected: true }).waitFor();
   await open("sweeps/digits");
   const boxes = page.getByRole("checkbox", { name: /compare trial/ });
   await boxes.nth(0).check();
@@ -298,6 +301,7 @@ test("a run beside the best, its children, notes and tags", async () => {
   assert.deepEqual([tags.team, tags["mlflow.note.content"]], ["blue", "look at this " + HOSTILE]);
   await page.getByRole("button", { name: "remove tag team" }).click();
   await page.getByRole("button", { name: "remove tag team" }).waitFor({ state: "detached" });
+  await tab("Files");
   await page.getByRole("button", { name: "note.txt", exact: true }).click();
   await page.getByText("a file <img").waitFor();
   await page.getByRole("button", { name: "Copy command" }).click();
@@ -328,7 +332,6 @@ test("a logged run: ancestors, children, datasets, models and images", async () 
   await card("Datasets").getByText("num rows 150").waitFor();
   await card("Models").getByText("forest").waitFor();
   await page.getByRole("figure", { name: /^loss/ }).getByText("Not drawn: 1 value that is NaN").waitFor();
-  await page.waitForFunction(() => document.querySelector('img[alt="plots/roc.svg"]')?.naturalWidth === 40);
   await assertAccessible();
   assert.deepEqual((await card("Parameters").locator("td").allInnerTexts()).sort(),
     ["007", "12345678901234567890", "6.59489e-6"]);
@@ -338,7 +341,9 @@ test("a logged run: ancestors, children, datasets, models and images", async () 
     ["0.12345671", "0.12345672"]);
   await card("Charts").getByRole("heading", { name: "loss", exact: true }).waitFor();
   await card("Charts").getByRole("heading", { name: "score", exact: true }).waitFor();
-  assert.equal(await card("Output").count(), 0);
+  assert.deepEqual(await page.getByRole("tab").allInnerTexts(), ["Overview", "Files", "Details"]);
+  await tab("Files");
+  await page.waitForFunction(() => document.querySelector('img[alt="plots/roc.svg"]')?.naturalWidth === 40);
   assert.equal(await page.getByRole("link", { name: "Analyze child runs" }).getAttribute("href"),
     `#/sweeps/${run}`);
 
@@ -478,7 +483,7 @@ test("behind a proxy, with a token that is asked for once", async () => {
     await page.getByRole("link", { name: "digits" }).click();
     await page.locator(".plots canvas").first().waitFor();
     const other = await context.newPage(); // it does not ask again
-    await other.goto(`${at}/#/sweeps/digits/3`);
+    await other.goto(`${at}/#/sweeps/digits/3?at=files`);
     await other.getByRole("button", { name: "note.txt", exact: true }).click();
     await other.getByText("a file <img").waitFor();
     const saved = other.waitForEvent("download");
@@ -552,8 +557,8 @@ test("each view is accessible, keeps hostile text as text, and contacts no other
   const requested = [];
   page.on("request", (request) => requested.push(request.url()));
   await page.reload();
-  for (const path of ["sweeps", "sweeps/digits", "sweeps/digits/0", "compare/digits/0,1", "agents",
-    "models"]) {
+  for (const path of ["sweeps", "sweeps/digits", "sweeps/digits?plot=overview", "sweeps/digits/0",
+    "sweeps/digits/0?at=output", "sweeps/digits/0?at=details", "compare/digits/0,1", "agents", "models"]) {
     await open(path);
     await assertAccessible();
     assert.equal(await page.evaluate(() => window.broken), undefined, path);
@@ -565,7 +570,7 @@ test("a report opens without a server", async () => {
   winnow("report", "digits", "-o", "report.html");
   await page.goto(`file://${directory}/report.html`);
   await page.getByRole("heading", { name: "digits" }).waitFor();
-  await page.locator(".window td.line").getByText(/^acc=/).first().waitFor();
+  await page.locator(".window td.line").getByText(/too deep/).first().waitFor();
   const [failed] = JSON.parse(winnow("trials", "digits", "--state", "failed", "-o", "json"));
   const { id } = JSON.parse(winnow("show", "digits", "-o", "json"));
   await page.goto(`file://${directory}/report.html#/sweeps/${id}/${failed.number}`);

@@ -17,9 +17,8 @@ const SWEEPS = {
 const UPDATES = 30;
 
 /** Each view: its sweep, its tab, and the kinds of its plots. */
-const VIEWS = [["pruned", "", ["parallel", "history"]], ["pruned", "parameters", ["slice", "contour"]],
-  ["pruned", "curves", ["curves"]], ["pruned", "timeline", ["timeline"]],
-  ["two", "", ["parallel", "history", "front"]]];
+const VIEWS = [["pruned", "overview", ["parallel", "history"]], ["pruned", "parameters", ["slice", "contour"]],
+  ["pruned", "timeline", ["timeline"]], ["two", "overview", ["parallel", "history", "front"]]];
 
 before(setUp);
 
@@ -117,7 +116,7 @@ async function trialAtBest(label, ...words) {
 
 test("the best trial is where `winnow plot` has it", async () => {
   const { number } = JSON.parse(winnow("best", "pruned", "-o", "json"));
-  await open("sweeps/pruned");
+  await open("sweeps/pruned?plot=overview");
   assert.equal(await trialAtBest("loss of each trial", "history", "pruned"), number);
   await open("sweeps/pruned?plot=parameters&x=lr&y=opt");
   assert.equal(await trialAtBest("loss by lr", "slice", "pruned", "lr"), number);

@@ -82,7 +82,7 @@ for (const route of ["proxy", "proxy/absolute"]) {
         await page.getByRole("button", { name: "Star", exact: true, pressed }).click();
       }
       await page.waitForFunction(() => window.winnowPlots !== undefined);
-      await page.goto(`${url}/${route}/${port}/#/sweeps/digits/0`);
+      await page.goto(`${url}/${route}/${port}/#/sweeps/digits/0?at=files`);
       await page.getByRole("button", { name: "a.txt" }).click();
       await page.getByText("kept", { exact: true }).waitFor();
       await page.evaluate(() => sessionStorage.clear());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The workspace for the runs below a sweep, matrix, parent or experiment, and for chosen runs.
 import type { JSX } from "preact";
-import { useRef } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import { field } from "../address";
 import { get } from "../api";
 import { nameOf } from "../experiments/columns";
@@ -10,7 +10,7 @@ import { usePolled } from "../load";
 import type { RunDetails } from "../types";
 import { Card, Empty, Loading } from "../ui";
 import { isRunning, runsOf } from "./runs";
-import type { ChartRuns } from "./runs";
+import type { ChartRun, ChartRuns } from "./runs";
 import { Select, Workspace } from "./workspace";
 
 const LIVE_MS = 3000;
@@ -36,9 +36,18 @@ interface SubjectProps {
   /** The `metric`, `goal` and `filter` of the view around it. */
   fields: Record<string, string>;
   live: boolean;
+  /** The ids of the runs or trials to show instead of the best. */
+  selected?: string[] | undefined;
+  important?: ChartRuns["important"];
 }
 
-export function SubjectCharts({ of, fields, live }: SubjectProps): JSX.Element {
+function showing(runs: ChartRun[], ids: string[] | undefined): ChartRun[] {
+  return ids === undefined ? runs : runs.map((run) =>
+    ({ ...run, shown: ids.includes(run.run_id) || ids.includes(run.configuration.run_id) }));
+}
+
+export function SubjectCharts({ of, fields, live, selected, important }: SubjectProps):
+JSX.Element {
   const [read = "", goal = ""] = field("using").split(" ");
   const chosen = field("rank") === "" ? fields
     : { filter: fields.filter ?? "", metric: field("rank") };
@@ -46,6 +55,7 @@ export function SubjectCharts({ of, fields, live }: SubjectProps): JSX.Element {
     ["goal", goal]].filter(([, value]) => value !== "")) as Record<string, string>;
   const { data, error } = usePolled((signal) => get<ChartRuns>("chart-runs", request, signal),
     [JSON.stringify(request)], (last) => (live || last.runs.some(isRunning) ? LIVE_MS : 0));
+  const runs = useMemo(() => showing(data?.runs ?? [], selected), [data, selected?.join()]);
   if (data === undefined) {
     return error === undefined ? <Card><Loading /></Card> : <Failure error={error} />;
   }
@@ -55,7 +65,7 @@ export function SubjectCharts({ of, fields, live }: SubjectProps): JSX.Element {
   return (
     <>
       {error === undefined ? null : <Failure error={error} />}
-      {data.runs.length > 0 ? <Workspace source={data} order={order} /> : (
+      {runs.length > 0 ? <Workspace source={{ ...data, runs, important }} order={order} /> : (
         <Card><Empty title="Nothing to draw yet">Charts appear when a run
           {request.filter === undefined ? "" : " that matches the filter"} has a metric.
         </Empty></Card>

@@ -25,7 +25,7 @@ JSX.Element {
   const names = (kind: "params" | "metrics" | "tags"): string[] =>
     [...new Set([...common?.[kind] ?? [], ...found?.[kind] ?? []].map(({ name }) => name))];
   return (
-    <Filter text={text} example="metrics.loss < 0.1 and params.model = 'tree'" onType={setTyped}
+    <Filter text={text} example="loss < 0.1 and model = 'tree'" onType={setTyped}
       attributes={ATTRIBUTES} metrics={names("metrics")} tags={names("tags")}
       params={names("params").map((name) => ({ name, axis: {} }))} />
   );

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A run's artifacts, as a tree in which each file opens.
 import type { JSX } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useState } from "preact/hooks";
 import { address } from "../address";
 import { fileAddress, getFile, token } from "../api";
 import { tar } from "../archive";
@@ -9,7 +9,7 @@ import { Failure } from "../failure";
 import { bytes } from "../format";
 import { useLoad } from "../load";
 import { download, Save as SaveAs } from "../save";
-import { Card, Loading, useListing } from "../ui";
+import { Card, Empty, Loading, useListing } from "../ui";
 import { listArtifacts } from "./images";
 import type { Artifact } from "./images";
 import { Preview } from "./preview";
@@ -101,14 +101,8 @@ function List({ run, files }: Props): JSX.Element {
   );
 }
 
-export function Files({ run, files }: Props): JSX.Element | null {
-  const place = useRef<HTMLDivElement>(null);
-  useEffect(() => { // a link may lead here
-    if (address.value.fields.get("at") === "files") {
-      place.current?.scrollIntoView({ block: "center" });
-    }
-  }, [files.length > 0]);
-  return files.length === 0 ? null
+export function Files({ run, files }: Props): JSX.Element {
+  return files.length === 0 ? <Card><Empty title="This run has no files" /></Card>
     : <Card title="Files" actions={<SaveDirectory run={run} path="" />}>
-        <div ref={place}><List run={run} files={files} /></div></Card>;
+        <List run={run} files={files} /></Card>;
 }

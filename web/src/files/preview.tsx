@@ -8,7 +8,7 @@ import { Failure } from "../failure";
 import { bytes, count, exact } from "../format";
 import { useLoad } from "../load";
 import { Scroll } from "../scroll";
-import { Loading, useListing } from "../ui";
+import { Loading, Prose, useListing } from "../ui";
 import { ArtifactImage, IMAGE } from "./images";
 import type { Artifact } from "./images";
 
@@ -51,7 +51,7 @@ function Cell({ run, value }: { run: string; value: unknown }): JSX.Element {
   const { type, filepath } = (value ?? {}) as { type?: unknown; filepath?: unknown };
   return type === "image" && typeof filepath === "string"
     ? <td><ArtifactImage run={run} path={filepath} /></td>
-    : <td class="words">{exact(value ?? undefined)}</td>;
+    : <td class="words"><Prose text={exact(value ?? undefined)} /></td>;
 }
 
 function TableView({ run, path, table }: { run: string; path: string; table: Table }): JSX.Element {

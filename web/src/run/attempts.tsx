@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { span } from "../format";
 import { Scroll } from "../scroll";
 import type { Attempt } from "../types";
-import { Card, stateOf } from "../ui";
+import { Card, Prose, stateOf } from "../ui";
 
 export function Attempts({ attempts, interrupted }: { attempts: Attempt[]; interrupted: boolean }):
 JSX.Element | null {
@@ -22,7 +22,7 @@ JSX.Element | null {
               (attempt.end ?? open) === "interrupted" ? ""
               : span((attempt.end_time ?? Date.now()) - attempt.start_time)}</td>
             <td class="number">{attempt.signal ?? attempt.exit_status}</td>
-            <td class="words">{attempt.cause}</td>
+            <td class="words"><Prose text={attempt.cause} /></td>
           </tr>
         ))}</tbody>
       </table></Scroll>

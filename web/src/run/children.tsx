@@ -54,7 +54,7 @@ interface Column {
   name: string;
 }
 
-/** Metrics, then the parameters that differ, and how many of them do not fit. */
+/** The parameters that differ, then metrics, and how many of them do not fit. */
 function columnsOf(runs: Child[]): { columns: Column[]; omitted: number } {
   const all = (of: Column["of"]): Column[] =>
     [...new Set(runs.flatMap((run) => Object.keys(run[of])))].map((name) => ({ of, name }));
@@ -62,7 +62,7 @@ function columnsOf(runs: Child[]): { columns: Column[]; omitted: number } {
     runs.some((run) => name in run.metrics && run.repeated_params?.includes(name) !== true));
   const params = all("params").filter(({ name }) =>
     runs.some((run) => exact(run.params[name]) !== exact(runs[0]?.params[name])));
-  const columns = [...metrics.slice(0, COLUMNS_MAX), ...params.slice(0, COLUMNS_MAX)];
+  const columns = [...params.slice(0, COLUMNS_MAX), ...metrics.slice(0, COLUMNS_MAX)];
   return { columns, omitted: metrics.length + params.length - columns.length };
 }
 

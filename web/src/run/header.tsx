@@ -2,14 +2,14 @@
 // The top of the run view: where the run belongs, its state, and what can be done with it.
 import type { JSX } from "preact";
 import { commandFor, copy, offer, useAct } from "../act";
-import { linkTo } from "../address";
+import { field, linkTo } from "../address";
 import { change, get, post } from "../api";
 import { meanText, span, time } from "../format";
 import { useLoad } from "../load";
 import { availability } from "../session";
 import type { Action } from "../session";
 import type { RunDetails } from "../types";
-import { Facts, PageHeader, StateBadge, Value } from "../ui";
+import { Facts, PageHeader, Prose, StateBadge, Value } from "../ui";
 import type { Crumb } from "../ui";
 import { DeletedNotice } from "./deleted";
 import { ExclusionButton, ExclusionNotice, StopButton } from "./exclusion";
@@ -43,12 +43,13 @@ const shellLine = (run: RunDetails): string =>
 function Neighbours({ position: { sweep, number } }: { position: Position }): JSX.Element {
   const { data: following } = useLoad((signal) =>
     get<unknown[]>(`sweeps/${sweep}/rows`, { numbers: number + 1 }, signal), [sweep, number]);
+  const tab = field("at") === "" ? {} : { at: field("at") };
   return (
     <span class="segments">
       {number === 0 ? null : <a class="button" rel="prev"
-        href={linkTo(["sweeps", sweep, number - 1])}>‹ {number - 1}</a>}
+        href={linkTo(["sweeps", sweep, number - 1], tab)}>‹ {number - 1}</a>}
       {following?.length === 0 ? null : <a class="button" rel="next"
-        href={linkTo(["sweeps", sweep, number + 1])}>{number + 1} ›</a>}
+        href={linkTo(["sweeps", sweep, number + 1], tab)}>{number + 1} ›</a>}
     </span>
   );
 }
@@ -124,7 +125,7 @@ export function Header(props: Props): JSX.Element {
           ["Objective", run.value === undefined ? undefined
             : <strong><Value value={run.value} /></strong>],
           [run.mean_of ?? "Mean", run.mean === undefined ? undefined
-            : <strong>{meanText(run)}</strong>],
+            : <strong><Prose text={meanText(run)} /></strong>],
           ["Continues", source === undefined ? undefined
             : <a href={linkTo(["runs", source])}>{run.tags?.["winnow.continues"]}</a>],
           ["Started", time(run.start_time)],
@@ -134,9 +135,7 @@ export function Header(props: Props): JSX.Element {
           ["User", tracked?.info.user_id],
           ["Run ID", <span class="id">{run.run_id}</span>],
         ]} />
-        {shellLine(run) === "" ? null : (
-          <pre style={{ whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>{shellLine(run)}</pre>
-        )}
+        {shellLine(run) === "" ? null : <pre class="command"><Prose text={shellLine(run)} /></pre>}
         {run.no_command === undefined ? null : <p>No command: {run.no_command}</p>}
         {said}
       </PageHeader>

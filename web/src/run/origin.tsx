@@ -77,7 +77,7 @@ interface Props {
   sweep: string | undefined;
 }
 
-export function Origin({ run, sweep }: Props): JSX.Element | null {
+export function Origin({ run, sweep }: Props): JSX.Element {
   const tags = run.tags ?? {};
   const known = new Map(KNOWN);
   const others = Object.entries(tags)
@@ -87,11 +87,9 @@ export function Origin({ run, sweep }: Props): JSX.Element | null {
     const value = tags[name];
     return value === undefined ? [] : [[label, value]];
   }), ...others];
-  if (rows.length === 0) {
-    return null;
-  }
   return (
     <Card title="Code and environment">
+      {rows.length > 0 ? null : <p class="quiet">This run recorded neither.</p>}
       <dl class="properties">{rows.map(([label, value]) => (
         <div key={label}><dt>{label}</dt><dd>{value}</dd></div>
       ))}</dl>

@@ -2,7 +2,6 @@
 // A run's log, followed while it runs. It is always rendered as plain text.
 import type { JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { address } from "../address";
 import { get } from "../api";
 import { Card } from "../ui";
 import { append, NOTHING, trouble } from "./lines";
@@ -76,7 +75,7 @@ function Choice({ attempts, chosen, onChoose }: { attempts: number; chosen: numb
   );
 }
 
-export function Output({ run, attempts }: Props): JSX.Element | null {
+export function Output({ run, attempts }: Props): JSX.Element {
   const [attempt, setAttempt] = useState(0);
   const { lines, cut, live } = useOutput(run, attempt);
   const [search, setSearch] = useState("");
@@ -90,11 +89,6 @@ export function Output({ run, attempts }: Props): JSX.Element | null {
     }
   }, [lines]);
   const arrived = lines.some(({ text }) => text !== "");
-  useEffect(() => { // a link may lead here
-    if (arrived && address.value.fields.get("at") === "output") {
-      place.current?.scrollIntoView({ block: "center" });
-    }
-  }, [arrived]);
   const jump = (): void => {
     const element = place.current;
     const block = element?.children[first?.block ?? 0];
@@ -103,9 +97,6 @@ export function Output({ run, attempts }: Props): JSX.Element | null {
       element.scrollTop = top + block.offsetHeight * first.share - 40;
     }
   };
-  if (!arrived && attempts < 2) {
-    return null;
-  }
   return (
     <Card flush title="Output" note={live ? "live" : cut ? "the end of the log" : undefined}
       actions={<>
@@ -115,8 +106,8 @@ export function Output({ run, attempts }: Props): JSX.Element | null {
           value={search} onInput={(event) => {
             setSearch(event.currentTarget.value);
           }} /></>}>
-      {arrived ? null : <p class="quiet">This attempt has no output.</p>}
-      <pre class="output" ref={place} tabIndex={0} hidden={!arrived} onScroll={(event) => {
+      {arrived ? null : <p class="quiet">This attempt has no output{live ? " yet" : ""}.</p>}
+      <pre class="output log" ref={place} tabIndex={0} hidden={!arrived} onScroll={(event) => {
         const element = event.currentTarget;
         follows.current = element.scrollTop + element.clientHeight > element.scrollHeight - 40;
       }}>{lines.map(({ number, text }) => (

@@ -6,7 +6,7 @@ import { get } from "../api";
 import { apart, cell } from "../format";
 import { Scroll } from "../scroll";
 import type { RunDetails, Sweep, Trial } from "../types";
-import { Card, Legend, useListing, Value } from "../ui";
+import { Card, Legend, Prose, useListing, Value } from "../ui";
 
 /** Enough to see a range, and few enough to ask for at once. */
 const BEST_MAX = 100;
@@ -84,7 +84,7 @@ function Row({ name, value, best }: { name: string; value: unknown; best: Trial[
     <tr><th scope="row" class="words">{name}</th>
       <td class={best.length === 0 ? "words" : "number words"}><Value value={value} /></td>
       {best.length === 0 ? null : <>
-        <td class="quiet words">{range?.text}</td>
+        <td class="quiet words"><Prose text={range?.text} /></td>
         <td>{range?.places === undefined ? null : <Band places={range.places} />}</td></>}
     </tr>
   );

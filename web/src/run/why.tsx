@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { cell, shortened, time } from "../format";
 import { Scroll } from "../scroll";
 import type { RunDetails } from "../types";
-import { Card } from "../ui";
+import { Card, Prose } from "../ui";
 
 interface Reason {
   text: string;
@@ -50,7 +50,7 @@ export function Why({ run, explanation, history }: Props): JSX.Element | null {
   return reasons.length === 0 && tail === undefined ? null : (
     <div class={run.state === "failed" ? "notice bad" : "notice"}>
       {reasons.map(({ text, change }) => (
-        <div key={text}>{shortened(text)}{change === undefined ? null
+        <div key={text}><Prose text={shortened(text)} />{change === undefined ? null
           : <>: <code>{change}</code></>}</div>
       ))}
       {tail === undefined ? null : <>
@@ -69,7 +69,7 @@ export function Events({ explanation, history }: Omit<Props, "run">): JSX.Elemen
         <tbody>{history.events.map((event, i) => (
           <tr key={i}><td class="quiet">{time(event.time)}</td>
             <td>{event.kind.toLowerCase().replaceAll("_", " ")}</td>
-            <td class="words">{detailsOf(event)}</td></tr>
+            <td class="words"><Prose text={detailsOf(event)} /></td></tr>
         ))}</tbody>
       </table></Scroll>
     </Card>

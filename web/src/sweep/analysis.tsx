@@ -5,6 +5,7 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { address, field } from "../address";
 import { Failure } from "../failure";
 import { loadPlots } from "../plots/load";
+import { SYSTEM } from "../run/metrics";
 import { BEST_FIRST, useOrder } from "../table/order";
 import type { Order } from "../table/order";
 import { useRows } from "../table/rows";
@@ -18,7 +19,8 @@ import { Filter } from "./filter";
 import { Findings } from "./findings";
 import { byImportance, Importance } from "./importance";
 import type { ImportanceResult } from "./importance";
-import { Plots, PlotTabs } from "./plots/tabs";
+import { useFirstTab } from "./plots/first_tab";
+import { linkedTab, Plots, PlotTabs } from "./plots/tabs";
 import { filterOf, listedTrials, RANGE_PREFIX, rangesOf } from "./selection";
 import type { Ranges } from "./selection";
 import { SelectionBar } from "./selection_bar";
@@ -62,6 +64,25 @@ function useReady(order: Order): boolean {
   return ready;
 }
 
+const DEFAULT_METRICS = 3;
+
+/** The table's further objectives, the parameters that vary, and a few metrics. The first
+ * importance and the first metrics are kept, so that no column moves while the sweep runs. */
+function useDefaultColumns(subject: Subject, params: Column[],
+                           importance: ImportanceResult | undefined): string[] {
+  const first = useRef({ importance, metrics: [] as string[] }).current;
+  const objectives = subject.objectives?.slice(1).map(({ metric }) => metric) ?? [];
+  const shown = [subject.metric, ...objectives, ...params.map(({ name }) => name)];
+  // The rows of a report have no other metrics.
+  const metrics = window.winnowReport === undefined ? subject.metrics ?? [] : [];
+  first.importance ??= importance;
+  first.metrics = [...new Set([...first.metrics, ...metrics])]
+    .filter((name) => !shown.includes(name) && !SYSTEM.test(name)).slice(0, DEFAULT_METRICS);
+  return [...objectives.map((name) => "metrics." + name),
+    ...byImportance(params, first.importance).map(({ name }) => "params." + name),
+    ...first.metrics.map((name) => "metrics." + name)];
+}
+
 export function Analysis({ subject }: { subject: Subject }): JSX.Element {
   const { live, trials, metric } = subject;
   const { version, step, modelStep } = useVersions(subject);
@@ -87,6 +108,10 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
     ready && metric !== "" ? "importance" : undefined, {}, modelStep);
   const important = useMemo(() => byImportance(params, importance.data), [params, importance.data]);
   const weighed = (importance.data ?? importance.error) !== undefined;
+  const firstTab = useFirstTab(
+    best?.[0] ?? (best && ready ? rows.row(numbers[0] ?? NaN) ?? null : undefined), live);
+  const tab = linkedTab() ?? firstTab;
+  const defaults = useDefaultColumns(subject, params, importance.data);
   const data = useMemo(() => columns && best && { subject, columns, params, ranges, selected, step,
     best: new Set(best.map(({ number }) => number)) },
   [columns, ranges, selected, bestNumbers, subject.interrupted]);
@@ -102,17 +127,18 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
         {trials.failed === 0 ? null : <Failures subject={subject} ready={ready} />}
       </div>
       <div class="plot-bar">
-        <PlotTabs />
+        <PlotTabs tab={tab} />
         <SelectionBar {...{ subject, ranges, selected }} />
         <Filter text={field("filter")} params={columns?.params ?? []}
           metrics={subject.metrics ?? []} />
       </div>
       {order.error === undefined ? null : <Failure error={order.error} />}
       {error !== undefined && data === undefined ? <Failure error={error} />
-        : <Plots {...{ subject, step, data, live, filter }}
+        : <Plots {...{ subject, step, data, live, filter, tab, selected }}
+            badFilter={filter !== "" && order.error !== undefined}
             important={weighed ? important : undefined} />}
-      <Trials {...{ subject, order, rows, sort }} params={params.map(({ name }) => name)}
-        selection={filter + list} best={data?.best} />
+      <Trials {...{ subject, order, rows, sort, defaults }} selection={filter + list}
+        best={data?.best} />
     </>
   );
 }

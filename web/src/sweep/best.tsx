@@ -3,9 +3,9 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useAct } from "../act";
 import { linkWith } from "../address";
-import { count, digits } from "../format";
+import { count } from "../format";
 import type { Trial } from "../types";
-import { Card, Empty, Loading, Value } from "../ui";
+import { Card, Empty, Loading, Prose, Value } from "../ui";
 import { fetchBest } from "./best_trials";
 import type { Selection } from "./best_trials";
 import type { Column, Columns } from "./columns";
@@ -33,7 +33,7 @@ function FrontList({ subject, trials }: { subject: Subject; trials: Trial[] }): 
           <a href={trialLink(subject, trial)}>trial {trial.number}</a>
           <dl>{metrics.map((metric, i) => (
             <div key={i}><dt>{metric}</dt>
-              <dd>{digits(i === 0 ? trial.value : trial.values?.[metric])}</dd></div>
+              <dd><Value value={i === 0 ? trial.value : trial.values?.[metric]} /></dd></div>
           ))}</dl>
         </div>
       ))}
@@ -133,7 +133,7 @@ JSX.Element {
       note={selection === undefined ? undefined : "of the selection"}
       class={first === undefined ? "best-card" : "best-card found"}>
       {subject.best_mean === undefined || selection !== undefined ? null
-        : <p><strong>{subject.best_mean}</strong>{" "}
+        : <p><strong><Prose text={subject.best_mean} /></strong>{" "}
             <a href={linkWith({ plot: "table" })}>Table of means</a></p>}
       {best === undefined ? <Loading /> : first === undefined
         ? <NoBest {...{ subject, selection }} />

@@ -35,7 +35,8 @@ function fitting(items: string[], typed: string): string[] {
 }
 
 function choicesOf(key: string, words: Words): string[] | undefined {
-  const column = words.params.find((param) => keyOf("params", param.name) === key);
+  const column = words.params.find((param) =>
+    [keyOf("params", param.name), param.name].includes(key));
   return key === "state" ? STATES : key === "status" ? STATUSES : column?.axis.items?.map((item) =>
     (typeof item === "string" ? item : JSON.stringify(item)));
 }

@@ -4,7 +4,7 @@ import type { JSX } from "preact";
 import { useSteps } from "../answer";
 import { choose } from "../address";
 import { count, shortened } from "../format";
-import { Card, Loading } from "../ui";
+import { Card, Loading, Prose } from "../ui";
 import { useQuery } from "./subject";
 import type { Subject } from "./subject";
 
@@ -37,7 +37,8 @@ export function Failures({ subject, ready }: { subject: Subject; ready: boolean 
             <span class="badge bad">{times} ×</span>
             <span>{words ?? (cause === "FAILED" ? "No cause was logged" : cause)}
               {rule === undefined ? null : <span class="quiet footnote">
-                {rule.failed} of {count(rule.trials, noun)} with {shortened(rule.text)}</span>}
+                {rule.failed} of {count(rule.trials, noun)} with{" "}
+                <Prose text={shortened(rule.text)} /></span>}
             </span>
           </div>
         ))}

@@ -3,7 +3,7 @@
 import type { JSX } from "preact";
 import { digits, shortened } from "../format";
 import type { Sweep, Trial } from "../types";
-import { Value } from "../ui";
+import { Prose, Value } from "../ui";
 import { trialLink, trialName, useQuery } from "./subject";
 import type { Subject } from "./subject";
 
@@ -29,7 +29,7 @@ JSX.Element | null {
     <p class="footnote runner-up">
       Runner-up: <a href={trialLink(subject, trial)}>{trialName(subject, over, trial.name)}</a>
       {subject.logged ? ` (trial ${over})` : ""} with <strong><Value value={trial.value} /></strong>
-      {text === "" ? "." : `; ${shortened(text)}.`}
+      <Prose text={text === "" ? "." : `; ${shortened(text)}.`} />
     </p>
   );
 }
@@ -50,8 +50,8 @@ JSX.Element {
       {lead === undefined ? null : <RunnerUp subject={subject} lead={lead} />}
       {notes.length === 0 && forecast === undefined ? null : (
         <ul class="findings" aria-label="findings">
-          {notes.map(({ text }) => <li key={text}>{shortened(text)}</li>)}
-          {forecast === undefined ? null : <li>{outlook(subject, forecast)}</li>}
+          {notes.map(({ text }) => <li key={text}><Prose text={shortened(text)} /></li>)}
+          {forecast === undefined ? null : <li><Prose text={outlook(subject, forecast)} /></li>}
         </ul>
       )}
     </>

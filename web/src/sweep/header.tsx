@@ -169,10 +169,10 @@ export function Header({ subject }: { subject: Subject }): JSX.Element {
       actions={window.winnowReport !== undefined ? null
         : subject.logged ? <LoggedLinks subject={subject} /> : controls}>
       <div class="sweep-facts"><Progress subject={subject} />
+        {tagged && <Notes {...tagged} bare />}
         {isMatrix ? null : <Objective subject={subject} />}</div>
       {subject.logged || isMatrix ? null : <Allocation subject={subject} />}
       {tagged?.deleted === true ? <DeletedNotice {...tagged} act={act} /> : null}
-      {tagged && <Notes {...tagged} bare />}
       {said}
       {edits ? <Edit sweep={subject} onClose={() => {
         setEdits(false);

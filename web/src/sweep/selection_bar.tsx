@@ -3,6 +3,7 @@
 import type { JSX } from "preact";
 import { address, choose } from "../address";
 import { count } from "../format";
+import { Prose } from "../ui";
 import { describeRange, RANGE_PREFIX } from "./selection";
 import type { Ranges } from "./selection";
 import { trialCount } from "./subject";
@@ -33,7 +34,7 @@ export function SelectionBar({ subject, ranges, selected }: Props): JSX.Element 
       {chips.map(([field, text]) => (
         <button key={field} class="selection-chip" title="Remove this condition" onClick={() => {
           choose({ [field]: "" });
-        }}>{text} ✕</button>
+        }}><Prose text={text} /> ✕</button>
       ))}
       {selected && <button class="plain" onClick={clearSelection}>Clear</button>}
     </div>

@@ -2,7 +2,7 @@
 // One run, whether winnow ran it or a client logged it. Parts without content are left out.
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { linkTo } from "../address";
+import { address, field, linkTo } from "../address";
 import { useAnswer } from "../answer";
 import { ApiError } from "../api";
 import { RunCharts } from "../charts/sources";
@@ -28,11 +28,21 @@ import { useExperimentRights } from "../session";
 import { Events, Why } from "../run/why";
 import type { Explanation, History } from "../run/why";
 import type { RunDetails, Sweep } from "../types";
-import { Card, Empty, Loading, PageHeader, stateOf } from "../ui";
+import { Card, Empty, Loading, PageHeader, stateOf, TabPanel, Tabs } from "../ui";
+import type { Tab } from "../ui";
 
 const LIVE_MS = 2000;
 /** An ended run still changes when it is retried or tagged. */
 const ENDED_MS = 10_000;
+
+const TABS: Tab[] = [["overview", "Overview"], ["output", "Output"], ["files", "Files"],
+  ["details", "Details"]];
+
+/** Links of older versions name the step of an image, but no tab. */
+function defaultTab(): string {
+  return [...address.value.fields.keys()].some((name) => name.startsWith("step.")) ? "files"
+    : "overview";
+}
 
 const isLive = (run: RunDetails): boolean =>
   ["running", "waiting", "interrupted", "queued"].includes(stateOf(run));
@@ -57,6 +67,24 @@ function Configuration({ parent }: { parent: RunDetails }): JSX.Element {
   );
 }
 
+function FilesTab({ run }: { run: RunDetails }): JSX.Element {
+  const { run_id: id } = run;
+  const state = stateOf(run);
+  const { data: files, error } = usePolled((signal) => listArtifacts(id, "", signal), [id, state],
+    isLive(run) ? ENDED_MS : 0);
+  if (files === undefined) {
+    return error === undefined ? <Loading /> : <Failure error={error} />;
+  }
+  return (
+    <>
+      {run.attempts_list === undefined || state !== "running" ? null : <p class="notice">
+        Files that the program writes are stored when it ends. Those from{" "}
+        <code>mlflow.log_image()</code> or <code>log_artifact()</code> appear at once.</p>}
+      <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>
+    </>
+  );
+}
+
 interface Props {
   run: RunDetails;
   position: Position | undefined;
@@ -76,8 +104,6 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
   const { data: history } = useAnswer<History>(
     trial === undefined ? undefined : `${trial}/history`, {}, live ? LIVE_MS : 0, state);
   const { data: tracked } = useLoad((signal) => getRun(id, signal), [id, state, version]);
-  const { data: files } = usePolled((signal) => listArtifacts(id, "", signal), [id, state],
-    live ? ENDED_MS : 0);
   const metrics = useMetrics(run, live);
   const family = useChildren(id, live);
   const { data: parent } = useAnswer<RunDetails>(
@@ -90,38 +116,50 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
     Object.keys(run.params).length === 0;
   const allowed = useExperimentRights(tracked === undefined ? [] : [tracked.info.experiment_id]);
   const fixed = !allowed("edit") || tracked?.info.lifecycle_stage === "deleted";
+  const tabs = TABS.filter(([name]) => name !== "output" || attempts !== undefined);
+  const tab = tabs.find(([name]) => name === field("at"))?.[0] ?? defaultTab();
+  const overview = (
+    <>
+      <Why {...{ run, explanation, history }} />
+      {steps !== undefined ? <WorkflowGraph steps={steps} />
+        : bare ? <NothingLogged live={live} /> : null}
+      <div class="run-overview">
+        <div class="grid"><Params run={run} sweep={sweep} />
+          <Metrics run={run} metrics={metrics ?? []} /></div>
+        <div class="run-charts">
+          {run.schedule === undefined ? <RunCharts runs={[run]} live={live} />
+            : <Schedule run={run} members={run.schedule} live={live} />}
+        </div>
+        <div>
+          {isFold ? <Configuration parent={parent} /> : null}
+          {!hasChildren ? null
+            : <Children {...family} title={run.repeated === true ? "Runs" : "Child runs"} />}
+          {tracked === undefined ? null
+            : <div class="grid"><Datasets run={tracked} /><RunModels run={tracked} /></div>}
+          <div class="grid"><Notes run={id} {...{ tags, fixed, onChange }} />
+            <Tags run={id} {...{ tags, fixed, onChange }} /></div>
+        </div>
+      </div>
+      <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />
+    </>
+  );
+  const details = (
+    <div class="grid">
+      {trial === undefined ? null : <Events {...{ explanation, history }} />}
+      <Attempts attempts={attempts ?? []} interrupted={state === "interrupted"} />
+      <Origin {...{ run, sweep }} />
+    </div>
+  );
   return (
     <>
       <Header {...{ run, tracked, state, position, trial, allowed, onChange }}
         hasChildren={hasChildren && family.runs.some(({ kind }) => kind !== "repeat" &&
           kind !== "trial")} />
-      <Why {...{ run, explanation, history }} />
-      {steps !== undefined ? <WorkflowGraph steps={steps} />
-        : bare ? <NothingLogged live={live} /> : null}
-      <div class="grid"><Params run={run} sweep={sweep} />
-        <Metrics run={run} metrics={metrics ?? []} /></div>
-      {isFold ? <Configuration parent={parent} /> : null}
-      {run.schedule === undefined ? <RunCharts runs={[run]} live={live} />
-        : <Schedule run={run} members={run.schedule} live={live} />}
-      {!hasChildren ? null
-        : <Children {...family} title={run.repeated === true ? "Runs" : "Child runs"} />}
-      <Lineage of={{ run: id }} version={JSON.stringify([state, steps])} />
-      {files === undefined ? null
-        : <div class="grid"><Images run={id} files={files} /><Files run={id} files={files} /></div>}
-      {attempts === undefined || state !== "running" ? null : <p class="notice">
-        Files that the program writes are stored when it ends. Those from{" "}
-        <code>mlflow.log_image()</code> or <code>log_artifact()</code> appear at once.</p>}
-      {attempts === undefined ? null : <Output run={id} attempts={attempts.length} />}
-      <div class="grid">
-        {trial === undefined ? null : <Events {...{ explanation, history }} />}
-        <Attempts attempts={attempts ?? []} interrupted={state === "interrupted"} />
-        {tracked === undefined ? null : <><Datasets run={tracked} /><RunModels run={tracked} /></>}
-      </div>
-      <div class="grid" style={{ "--column": "360px" }}>
-        <Origin {...{ run, sweep }} />
-        <Notes run={id} {...{ tags, fixed, onChange }} />
-        <Tags run={id} {...{ tags, fixed, onChange }} />
-      </div>
+      <Tabs field="at" label="parts of the run" tabs={tabs} open={tab} />
+      <TabPanel class="run-panel" field="at" open={tab}>
+        {tab === "output" ? <Output run={id} attempts={attempts?.length ?? 0} />
+          : tab === "files" ? <FilesTab run={run} /> : tab === "details" ? details : overview}
+      </TabPanel>
     </>
   );
 }

@@ -14,7 +14,7 @@ import { requestedObjective, subjectOf, trialCount } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import { useWaiting } from "../sweep/waiting";
 import type { Summary } from "../types";
-import { Card, Empty, Loading, stateOf } from "../ui";
+import { Card, Empty, Loading, Prose, stateOf } from "../ui";
 
 /** Between two requests for the summary. That of logged runs costs the server more. */
 function pollMs(subject: Subject | undefined): number {
@@ -63,7 +63,7 @@ export function SweepView({ path: [id = "last"] }: { path: string[] }): JSX.Elem
       <Header subject={subject} />
       {failure}
       {notes.length === 0 ? null : <ul class="notice subject-notes" aria-label="notes">
-        {notes.map((note) => <li key={note}>{shortened(note)}</li>)}</ul>}
+        {notes.map((note) => <li key={note}><Prose text={shortened(note)} /></li>)}</ul>}
       {trialCount(subject) === 0 ? <NoTrials subject={subject} />
         : <Analysis key={JSON.stringify([subject.id, metric, goal, ranked])} subject={subject} />}
       {subject.logged ? null : <Lineage of={{ run: subject.id }} version={stateOf(subject)} />}

@@ -18,7 +18,7 @@ import { inChosenOrder, Size, SizeHead, useSizes } from "../sweep/sizes";
 import type { Sizes } from "../sweep/sizes";
 import { useWaiting } from "../sweep/waiting";
 import type { Sweep } from "../types";
-import { Card, Empty, Loading, PageHeader, StateBadge, stateOf, useListing } from "../ui";
+import { Card, Empty, Loading, PageHeader, Prose, StateBadge, stateOf, useListing } from "../ui";
 
 const POLL_MS = 3000;
 const ROWS = 25;
@@ -92,7 +92,8 @@ function Line({ entry, experiment, sizes }:
         {entry.failed === 0 ? null : <span class="failed-count">{entry.failed} failed of </span>}
         {entry.children.toLocaleString("en-US")}</td>
       <td class="words" title={best?.detail}>
-        {best?.href === undefined ? best?.text : <a href={best.href}>{best.text}</a>}</td>
+        {best?.href === undefined ? <Prose text={best?.text} />
+          : <a href={best.href}><Prose text={best.text} /></a>}</td>
       <td class="words"><a href={linkTo(["experiments", entry.experiment])}>{experiment}</a></td>
       <td class="number"><Size of={sizes} /></td>
       <td class="quiet">{time(entry.start)}</td>

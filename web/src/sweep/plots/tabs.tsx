@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // The plots of the sweep page, in tabs. Only those of the open tab request and draw anything.
-import type { JSX, TargetedKeyboardEvent } from "preact";
-import { address, choose, linkWith } from "../../address";
+import type { JSX } from "preact";
+import { field, linkWith } from "../../address";
+import { SHOWN_MAX } from "../../charts/run_list";
 import { SubjectCharts } from "../../charts/sources";
 import { PLOT_HEIGHT } from "../../plots/plot";
-import { Card, Empty, Loading, useDarkMode } from "../../ui";
+import type { Trial } from "../../types";
+import { Card, Empty, Loading, TabPanel, Tabs, useDarkMode } from "../../ui";
+import type { Tab } from "../../ui";
 import type { Column } from "../columns";
 import { Results } from "../results";
+import { trialCount, useQuery } from "../subject";
 import { useComputed } from "./computed";
 import type { Response } from "./computed";
-import { Curves } from "./curves";
 import { Front } from "./front";
 import { History } from "./history";
 import { Parallel } from "./parallel";
@@ -18,59 +21,42 @@ import { Parameters } from "./parameters";
 import { Timeline } from "./timeline";
 import type { PlotData } from "./trials";
 
-/** The value of the field `plot`, and the label. */
-const TABS = [["", "Overview"], ["charts", "Charts"], ["curves", "Learning curves"],
-  ["parameters", "Parameters"], ["timeline", "Timeline"], ["table", "Table"]] as const;
+const TABS: Tab[] = [["charts", "Charts"], ["overview", "Overview"], ["parameters", "Parameters"],
+  ["timeline", "Timeline"], ["table", "Table"]];
 
-function openTab(): number {
-  return Math.max(0, TABS.findIndex(([name]) => name === address.value.fields.get("plot")));
+/** The tab that the URL names. Links of older versions call the charts `curves`. */
+export function linkedTab(): string | undefined {
+  const plot = field("plot");
+  return plot === "curves" ? "charts" : TABS.find(([name]) => name === plot)?.[0];
 }
 
-export function PlotTabs(): JSX.Element {
-  const open = openTab();
-  const onKeyDown = (event: TargetedKeyboardEvent<HTMLElement>): void => {
-    const step = event.key === "ArrowRight" ? 1 : event.key === "ArrowLeft" ? TABS.length - 1 : 0;
-    const next = event.currentTarget.children[(open + step) % TABS.length] as HTMLElement;
-    if (step > 0) {
-      next.focus();
-      next.click();
-    }
-  };
-  return (
-    <div class="plot-tabs" role="tablist" aria-label="plots" onKeyDown={onKeyDown}>
-      {TABS.map(([plot, label], i) => (
-        <button key={plot} id={`plot-tab-${i}`} role="tab" aria-selected={i === open}
-          aria-controls="plots" tabIndex={i === open ? 0 : -1} onClick={() => {
-            choose({ plot });
-          }}>{label}</button>
-      ))}
-    </div>
-  );
+export function PlotTabs({ tab }: Pick<Props, "tab">): JSX.Element {
+  return <Tabs field="plot" label="plots" tabs={TABS} open={tab} />;
 }
 
-interface Props extends Pick<PlotData, "subject" | "step"> {
+interface Props extends Pick<PlotData, "subject" | "step" | "selected"> {
+  /** undefined until it is chosen. */
+  tab: string | undefined;
   data: PlotData | undefined;
   /** The parameters that vary, the most important first; undefined until that is known. */
   important: Column[] | undefined;
   live: boolean;
   filter: string;
+  /** The page shows its error, which the charts would only repeat. */
+  badFilter: boolean;
 }
 
 /** As high as a card with a plot, so that the table does not move when the plots arrive. */
 const PLACEHOLDER = <Card><Loading height={PLOT_HEIGHT + 60} /></Card>;
 
-function OpenPlots({ data, important, live, step, filter, history, parallel }:
+function OpenPlots({ tab, data, important, live, step, filter, history, parallel }:
 Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.Element {
   const { subject, columns, params } = data;
-  const [tab] = TABS[openTab()] ?? [];
   if (tab === "table") {
     return <Results {...{ subject, step, filter }} params={params.map(({ name }) => name)} />;
   }
   if (tab === "timeline") {
     return <Timeline data={data} live={live} />;
-  }
-  if (tab === "curves" && subject.metric !== "") {
-    return <Curves data={data} live={live} />;
   }
   if (columns.value.every(Number.isNaN)) {
     return (
@@ -93,18 +79,35 @@ Props & { data: PlotData; history: Response; parallel: Response<Axes> }): JSX.El
   );
 }
 
+/** The server's limit for the runs beside the charts. */
+const LISTED_MAX = 1000;
+
+/** Draws the curves of the first selected trials, and without a selection those of the best. */
+function Charts({ subject, live, filter, selected, important }: Omit<Props, "data">):
+JSX.Element {
+  const numbers = [...selected ?? []].slice(0, SHOWN_MAX).join();
+  const { data: rows } = useQuery<Trial[]>(subject, numbers === "" ? undefined : "rows",
+    { numbers }, undefined);
+  const ids = numbers === "" ? [] : rows?.map(({ run_id }) => run_id);
+  // Their route cannot filter logged runs by `state` or `number`, so it lists all if they fit.
+  const listsAll = subject.logged && trialCount(subject) <= LISTED_MAX;
+  return <SubjectCharts of={subject.id} live={live} selected={selected && ids}
+    fields={{ ...subject.objective, filter: listsAll ? "" : filter }}
+    important={important?.map(({ name }) => name)} />;
+}
+
 export function Plots({ data, ...props }: Props): JSX.Element {
+  const { tab } = props;
   const dark = useDarkMode();
-  // The first screen's plots are requested together with `data`, and before the slow analyses.
-  const isOverview = openTab() === 0 && props.subject.metric !== "";
+  // The overview's plots are requested without waiting for `data` or the slow analyses.
+  const isOverview = tab === "overview" && props.subject.metric !== "";
   const history = useComputed(props, isOverview ? "history" : "");
   const parallel = useComputed<Axes>(props, isOverview ? "parallel" : "");
   return (
-    <div class="plots grid" id="plots" role="tabpanel" aria-labelledby={`plot-tab-${openTab()}`}>
-      {TABS[openTab()]?.[0] === "charts" ? <SubjectCharts of={props.subject.id} live={props.live}
-        fields={{ ...props.subject.objective, filter: props.filter }} />
-        : data === undefined ? PLACEHOLDER
+    <TabPanel class="plots grid" field="plot" open={tab}>
+      {tab === "charts" ? (props.badFilter ? null : <Charts {...props} />)
+        : data === undefined || tab === undefined ? PLACEHOLDER
           : <OpenPlots key={dark} {...{ ...props, data, history, parallel }} />}
-    </div>
+    </TabPanel>
   );
 }
