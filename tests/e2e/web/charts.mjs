@@ -290,7 +290,7 @@ test("numbered images have a slider in numeric order, also side by side", async 
   }
   const widths = () => page.locator("img.preview")
     .evaluateAll((all) => all.map((image) => image.naturalWidth));
-  for (const [path, offsets] of [[`runs/${runs[0]}`, [0]],
+  for (const [path, offsets] of [[`runs/${runs[0]}?at=files`, [0]],
     [`compare?runs=${runs.slice(0, 2)}`, [0, 100]]]) {
     await open(path);
     for (const step of [10, 2, 1]) {
@@ -304,7 +304,7 @@ test("CSV files and logged tables are tables, and an experiment saves as CSV", a
   const [columns, ...data] = [["text", "score"], ["a, b", "0.25"], [HOSTILE, "7"]];
   await upload(runs[2], "scores.csv", `text,score\n"a, b",0.25\n${HOSTILE},7\n`);
   await upload(runs[2], "table.json", JSON.stringify({ columns, data }));
-  await open(`runs/${runs[2]}?find=val_loss`);
+  await open(`runs/${runs[2]}?at=files`);
   await button("scores.csv").click();
   await button("table.json").click();
   await eventually(() => cellsOf(page.locator(".document")), [columns, ...data, columns, ...data]);
@@ -358,7 +358,7 @@ test("an HTML artifact runs its script, but sends no request and reads no data",
   await upload(runs[3], "page.html", `<form action="${target}/form"></form><p></p>
     <button onclick="location = '${target}/self'">Leave</button>
     <script>(${attempts})("${target}", "${url}/api/2.0/mlflow")</script>`);
-  await open(`runs/${runs[3]}?find=val_loss`);
+  await open(`runs/${runs[3]}?at=files`);
   await button("page.html").click();
   const artifact = page.frameLocator("iframe").frameLocator("iframe");
   assert.equal(await artifact.locator("p:not(:empty)").textContent(), "arithmetic");

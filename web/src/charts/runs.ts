@@ -30,6 +30,8 @@ export interface ChartRuns {
   truncated?: boolean;
   /** Metrics that only repeat a parameter, and get a chart only in a search. */
   repeated_params?: string[] | undefined;
+  /** The names of parameters, the most important first. */
+  important?: string[] | undefined;
 }
 
 /** One run, or the mean of several. */
@@ -103,9 +105,10 @@ export function startsGrouped(runs: ChartRun[]): boolean {
     Object.keys(params).length > 0 || !ids.has(configuration.run_id));
 }
 
-export function varyingParams(runs: ChartRun[]): string[] {
-  return [...new Set(runs.flatMap(({ params }) => Object.keys(params)))].filter((name) =>
-    new Set(runs.map(({ params }) => exact(own(params, name)))).size > 1).sort(byName);
+export function varyingParams(runs: ChartRun[], first: string[] = []): string[] {
+  const names = [...new Set(runs.flatMap(({ params }) => Object.keys(params)))].sort(byName);
+  return [...new Set([...first, ...names])].filter((name) =>
+    new Set(runs.map(({ params }) => exact(own(params, name)))).size > 1);
 }
 
 /** As in a table of results: runs without a result count only if there is no other. */

@@ -78,7 +78,8 @@ interface Props {
 export function Workspace({ source, apart = false, order }: Props): JSX.Element | null {
   const { runs, metric: objective } = source;
   const omitted = field("find") === "" ? source.repeated_params ?? [] : [];
-  const varying = useMemo(() => varyingParams(runs), [runs]);
+  const varying = useMemo(() => varyingParams(runs, source.important),
+    [runs, source.important?.join()]);
   const groupings = [[NO_GROUPS, "No groups"],
     ...hasSeeds(runs) ? [[SEEDS, "Seeds and folds"]] : [],
     ...varying.map((name) => [PARAM_PREFIX + name, name])];

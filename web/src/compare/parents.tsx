@@ -9,7 +9,7 @@ import { useLoad } from "../load";
 import { paramsOf, query, subjectOf, trialLink, trialName } from "../sweep/subject";
 import type { Subject } from "../sweep/subject";
 import type { Summary, Trial } from "../types";
-import { Card, Loading, Value } from "../ui";
+import { Card, Loading, Prose, Value } from "../ui";
 import { Histories } from "./histories";
 import { Section, Table } from "./table";
 import type { TableProps } from "./table";
@@ -71,7 +71,8 @@ function Results({ parents }: { parents: Parent[] }): JSX.Element {
     const cells = parents.map(content);
     return cells.every((one) => one === undefined) ? null : (
       <tr><th scope="row">{label}</th>
-        {cells.map((one, i) => <td key={i} class="words">{one ?? "–"}</td>)}</tr>
+        {cells.map((one, i) => <td key={i} class="words">
+          {typeof one === "string" ? <Prose text={one} /> : one ?? "–"}</td>)}</tr>
     );
   };
   return (

@@ -10,7 +10,7 @@ import { colors } from "../plots/colors";
 import type { Figure, Layer } from "../plots/figure";
 import { Plot } from "../plots/plot";
 import { categoryScale, scaleOver } from "../plots/scale";
-import { Card, Loading, Swatch, useDarkMode } from "../ui";
+import { Card, Loading, Prose, Swatch, useDarkMode } from "../ui";
 import { reportOf, verdictOf } from "./windows";
 import type { DriftColumn, Report, Window } from "./windows";
 
@@ -81,7 +81,7 @@ function Bins({ column, bins }: { column: DriftColumn; bins: Bin[] }): JSX.Eleme
         <th class="number"><Swatch color="var(--finished)" shape="square" />Window</th>
         <th class="number"><Swatch color="var(--faint)" shape="square" />Reference</th></tr></thead>
       <tbody>{rows.map((shares, row) => (
-        <tr key={row}><th scope="row" class="words">{bins[row]?.label}</th>
+        <tr key={row}><th scope="row" class="words"><Prose text={bins[row]?.label} /></th>
           <td>{shares.map((share, i) => <div key={i} style={{ "--share": share / most || 0 }} />)}
           </td>{shares.map((share, i) => <td key={i} class="number">{percent(share)}</td>)}</tr>
       ))}</tbody>

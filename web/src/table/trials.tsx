@@ -9,7 +9,7 @@ import { useChosenColumns } from "../experiments/chosen_columns";
 import type { ChosenColumns } from "../experiments/chosen_columns";
 import { own, splitKey } from "../experiments/keys";
 import { count, digits, span } from "../format";
-import { useLoad } from "../load";
+import { usePolled } from "../load";
 import { StarMark } from "../run/star";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
@@ -28,11 +28,15 @@ import type { Rows } from "./rows";
 import { saveCsv, saveJson } from "./save";
 import { Window } from "./window";
 
+/** Running trials report metrics without a change of the order. */
+const LIVE_MS = 3000;
+
 interface Props {
   subject: Subject;
   order: Order;
   rows: Rows;
-  params: string[];
+  /** The columns until the user chooses. */
+  defaults: string[];
   sort: string;
   /** Changes with the selection, and is empty without one. */
   selection: string;
@@ -46,10 +50,11 @@ interface TableProps extends Props {
   cells: Cells | undefined;
 }
 
-/** The further objectives, and the parameters that vary. */
-function defaultKeys({ subject: { objectives = [] }, params }: Props): string[] {
-  return [...objectives.slice(1).map(({ metric }) => "metrics." + metric),
-    ...params.map((name) => "params." + name)];
+/** Whether the rows have the column's values, so that they need no request. */
+function isInRows({ subject, defaults }: Props, key: string): boolean {
+  const [kind, name] = splitKey(key);
+  return kind === "params" ? defaults.includes(key)
+    : kind === "metrics" && subject.objectives?.some(({ metric }) => metric === name) === true;
 }
 
 function Head({ subject, keys, sort }: TableProps): JSX.Element {
@@ -71,7 +76,7 @@ function Head({ subject, keys, sort }: TableProps): JSX.Element {
       {column(subject.logged ? "Run" : "Trial", "number", false)}{column("State", "state", false)}
       {column(subject.metric || "Value", "value")}
       {keys.map(splitKey).map(([kind, name]) => column(name, searchKey(kind, name)))}
-      <th class="number">Duration</th>{subject.logged ? <td /> : <th>Last line</th>}
+      <th class="number">Duration</th>{subject.trials.failed === 0 ? <td /> : <th>Failure</th>}
     </tr>
   );
 }
@@ -122,7 +127,7 @@ JSX.Element {
   const name = trialName(subject, trial.number, trial.name);
   const missed = trial.missed === undefined ? undefined
     : trial.level === undefined ? `misses ${trial.missed.join(", ")}` : "lower fidelity";
-  const line = trial.state === "failed" ? trial.last_line ?? trial.cause : trial.last_line;
+  const line = trial.state === "failed" ? trial.last_line ?? trial.cause : undefined;
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
     : best?.has(trial.number) === true && "best";
   return (
@@ -192,15 +197,15 @@ Props & { columns: ChosenColumns; isDefault: boolean }): JSX.Element {
 }
 
 export function Trials(given: Props): JSX.Element {
-  const { subject, order, rows, sort, selection } = given;
-  const defaults = defaultKeys(given);
+  const { subject, order, rows, sort, selection, defaults } = given;
   const columns = useChosenColumns(subject.id, defaults);
   const { keys = defaults } = columns;
   const [shown, setShown] = useState("");
   const ids = itemsOf(shown).flatMap((number) => rows.row(Number(number))?.run_id ?? []);
-  const further = keys.filter((key) => !defaults.includes(key));
-  const { data: cells } = useLoad((signal) => fetchCells(ids, further, signal),
-    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers]);
+  const further = keys.filter((key) => !isInRows(given, key));
+  const { data: cells } = usePolled((signal) => fetchCells(ids, further, signal),
+    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers],
+    further.length > 0 && subject.live ? LIVE_MS : 0);
   const props = { ...given, keys, cells };
   const children = useChildren(subject, keys, itemsOf(field("open")));
   const items: (number | Nested)[] = children.size === 0 ? order.numbers
