@@ -188,6 +188,7 @@ def winnow_reads(objects):
     """Each GET route of winnow's own interface, with each kind of reference."""
     refs = references(objects)
     selections = [{}, {"view": "all"}, {"filter": "metrics.loss > 0"}]
+    selections += [{"filter": f"{name} > 0"} for name in ("loss", "secret_param", "secret_metric")]
     selections += [{"experiments": one["experiment"]} for one in objects]
     selections += [{"parent": one["runs"][0]} for one in objects]
     args = {

@@ -570,6 +570,7 @@ test("a report opens without a server", async () => {
   winnow("report", "digits", "-o", "report.html");
   await page.goto(`file://${directory}/report.html`);
   await page.getByRole("heading", { name: "digits" }).waitFor();
+  await page.getByRole("button", { name: /^Show \d+ failed/ }).click();
   await page.locator(".window td.line").getByText(/too deep/).first().waitFor();
   const [failed] = JSON.parse(winnow("trials", "digits", "--state", "failed", "-o", "json"));
   const { id } = JSON.parse(winnow("show", "digits", "-o", "json"));
