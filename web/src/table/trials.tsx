@@ -10,7 +10,7 @@ import { chosenColumns } from "../experiments/chosen_columns";
 import type { ChosenColumns } from "../experiments/chosen_columns";
 import { own, searchString, splitKey } from "../experiments/keys";
 import { count, digits, span } from "../format";
-import { useLoad } from "../load";
+import { useLoad, usePolled } from "../load";
 import { StarMark } from "../run/star";
 import { Save } from "../save";
 import { searchKey } from "../sweep/selection";
@@ -29,11 +29,15 @@ import type { Rows } from "./rows";
 import { saveCsv, saveJson } from "./save";
 import { Window } from "./window";
 
+/** Running trials report metrics without a change of the order. */
+const LIVE_MS = 3000;
+
 interface Props {
   subject: Subject;
   order: Order;
   rows: Rows;
-  params: string[];
+  /** The columns until the user chooses. */
+  defaults: string[];
   sort: string;
   /** Changes with the selection, and is empty without one. */
   selection: string;
@@ -48,10 +52,11 @@ interface TableProps extends Props {
   baseline: Trial | undefined;
 }
 
-/** The further objectives, and the parameters that vary. */
-function defaultKeys({ subject: { objectives = [] }, params }: Props): string[] {
-  return [...objectives.slice(1).map(({ metric }) => "metrics." + metric),
-    ...params.map((name) => "params." + name)];
+/** Whether the rows have the column's values, so that they need no request. */
+function isInRows({ subject, defaults }: Props, key: string): boolean {
+  const [kind, name] = splitKey(key);
+  return kind === "params" ? defaults.includes(key)
+    : kind === "metrics" && subject.objectives?.some(({ metric }) => metric === name) === true;
 }
 
 function Head({ subject, keys, sort }: TableProps): JSX.Element {
@@ -73,7 +78,7 @@ function Head({ subject, keys, sort }: TableProps): JSX.Element {
       {column(subject.logged ? "Run" : "Trial", "number", false)}{column("State", "state", false)}
       {column(subject.metric || "Value", "value")}
       {keys.map(splitKey).map(([kind, name]) => column(name, searchKey(kind, name)))}
-      <th class="number">Duration</th>{subject.logged ? <td /> : <th>Last line</th>}
+      <th class="number">Duration</th>{subject.trials.failed === 0 ? <td /> : <th>Failure</th>}
     </tr>
   );
 }
@@ -132,7 +137,7 @@ function TrialRow({ trial, ...table }: TableProps & { trial: Trial }): JSX.Eleme
   const name = trialName(subject, trial.number, trial.name);
   const missed = trial.missed === undefined ? undefined
     : trial.level === undefined ? `misses ${trial.missed.join(", ")}` : "lower fidelity";
-  const line = trial.state === "failed" ? trial.last_line ?? trial.cause : trial.last_line;
+  const line = trial.state === "failed" ? trial.last_line ?? trial.cause : undefined;
   const mark = subject.objectives !== undefined ? trial.front === true && "front"
     : best?.has(trial.number) === true && "best";
   return (
@@ -220,17 +225,17 @@ function useBaseline({ subject, order }: Props): Trial | undefined {
 }
 
 export function Trials(given: Props): JSX.Element {
-  const { subject, order, rows, sort, selection } = given;
-  const defaults = defaultKeys(given);
+  const { subject, order, rows, sort, selection, defaults } = given;
   const columns = chosenColumns(defaults);
   const { keys = defaults } = columns;
   const [shown, setShown] = useState("");
   const baseline = useBaseline(given);
   const ids = [baseline, ...itemsOf(shown).map((number) => rows.row(Number(number)))]
     .flatMap((trial) => trial?.run_id ?? []);
-  const further = keys.filter((key) => !defaults.includes(key));
-  const { data: cells } = useLoad((signal) => fetchCells(ids, further, signal),
-    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers]);
+  const further = keys.filter((key) => !isInRows(given, key));
+  const { data: cells } = usePolled((signal) => fetchCells(ids, further, signal),
+    [further.length > 0 && JSON.stringify([ids, further]), further.length > 0 && order.numbers],
+    further.length > 0 && subject.live ? LIVE_MS : 0);
   const props = { ...given, keys, cells, baseline };
   const children = useChildren(subject, keys, itemsOf(field("open")));
   const items: (number | Nested)[] = children.size === 0 ? order.numbers
