@@ -86,6 +86,22 @@ static void put_title(struct db *db, json_t *trial, uint64_t run)
     }
 }
 
+/* So that all cells of a running trial's row are of the same time. */
+static void
+put_latest_metrics(const struct subject *subject, json_t *latest, uint64_t trial)
+{
+    struct db *db = &subject->reader->db;
+    struct stmt *row = stmt_of(db, SQL_LATEST_OF_RUNNING, trial);
+    bind_text(row, subject->objective.metric);
+    uint64_t run = stmt_next(row) ? col_u64(row, 2) : 0;
+    stmt_end(row);
+    json_t *metrics = json_object();
+    json_put(latest, "metrics", metrics);
+    for (row = stmt_of(db, SQL_LATEST_OF, run); stmt_next(row);) {
+        put_named(metrics, col_text(row, 0), json_f64(col_f64(row, 2)));
+    }
+}
+
 static void push_trial_row(struct subject *subject, uint64_t number, json_t *rows)
 {
     struct store_reader *reader = subject->reader;
@@ -96,6 +112,9 @@ static void push_trial_row(struct subject *subject, uint64_t number, json_t *row
     if (trial != NULL) {
         put_star(&reader->db, trial, key);
         put_title(&reader->db, trial, key);
+    }
+    if (json_object_get(trial, "latest") != NULL) {
+        put_latest_metrics(subject, json_object_get(trial, "latest"), key);
     }
     struct stmt *row = stmt_of(&reader->db, SQL_ROW_LOG, key);
     if (trial != NULL && stmt_next(row)) {

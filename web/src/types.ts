@@ -77,6 +77,8 @@ export interface Trial {
   /** How the booleans and nulls among the parameters were logged. */
   param_texts?: Record<string, string>;
   value?: number;
+  /** Of a running trial: what it has reported last. */
+  latest?: { value: number; step: number; metrics?: Record<string, number> };
   /** Results besides it. */
   values?: Record<string, number>;
   /** Of several objectives: no other trial beats it. */

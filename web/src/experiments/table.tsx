@@ -33,12 +33,9 @@ const BASELINE_POLL_MS = 3000;
 /** From the route of the rows, so that its numbers are those of its own row. */
 async function fetchRun(id: string, columns: string[], signal: AbortSignal):
 Promise<Run | undefined> {
-  const find = async (place: Record<string, string>): Promise<Run | undefined> =>
-    (await get<RunPage>("tree", { filter: `run_id = ${searchString(id)}`, view: "all", internal: 1,
-      columns: JSON.stringify(columns), ...place }, signal)).rows[0];
-  const run = await find({});
-  // A repeated trial has the mean of its runs only when it is listed below its sweep.
-  return run?.repeat === 1 ? find({ parent: run.parent_id ?? "" }) : run;
+  const { rows } = await get<RunPage>("tree", { filter: `run_id = ${searchString(id)}`, view: "all",
+    internal: 1, columns: JSON.stringify(columns) }, signal);
+  return rows[0];
 }
 
 function useBaseline({ columns }: Query): Baseline | undefined {

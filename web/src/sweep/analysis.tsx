@@ -95,7 +95,8 @@ export function Analysis({ subject }: { subject: Subject }): JSX.Element {
   const sort = field("sort") || (subject.ranked ? BEST_FIRST : "number");
   const list = field("trials");
   const rows = useRows(subject, version);
-  const found = useOrder(subject, { filter, sort, version, step }, rows.keep);
+  const runningFirst = field("sort") === "" && trials.running > 0;
+  const found = useOrder(subject, { filter, sort, runningFirst, version, step }, rows.keep);
   const best = useBest(subject, version);
   const numbers = useMemo(() => listedTrials(found.numbers, list), [found.numbers, list]);
   const order = { ...found, numbers };

@@ -16,6 +16,7 @@ export interface Order {
 /** An order for `useOrder`: as `winnow best` ranks the trials. */
 export const BEST_FIRST = "best";
 
+const RUNNING = "state = 'running'";
 const FIRST = 200;
 const SCREEN = 21;
 
@@ -33,6 +34,7 @@ function join(first: number[], before: number[]): number[] {
 interface Request {
   filter: string;
   sort: string;
+  runningFirst: boolean;
   /** Changes when the first rows may have changed. */
   version: number;
   /** Changes when many rows may have changed. */
@@ -40,11 +42,12 @@ interface Request {
 }
 
 /** `keep` receives the first rows. */
-export function useOrder(subject: Subject, { filter, sort, version, step }: Request,
-                         keep: (trials: Trial[]) => void): Order {
+export function useOrder(subject: Subject, request: Request, keep: (trials: Trial[]) => void):
+Order {
+  const { filter, sort, runningFirst, version, step } = request;
   const [order, setOrder] = useState<Order & { of: string }>(
     { numbers: [], whole: false, busy: true, of: "" });
-  const of = JSON.stringify([filter, sort, step]);
+  const of = JSON.stringify([filter, sort, runningFirst, step]);
   const latest = useRef(order);
   latest.current = order;
   useLayoutEffect(() => { // the server looks while the plots are drawn
@@ -53,7 +56,7 @@ export function useOrder(subject: Subject, { filter, sort, version, step }: Requ
       ...(filter === "" ? {} : { filter }),
       ...(sort === "" ? {} : sort === BEST_FIRST ? { best: 1 } : { order_by: sort }),
     };
-    const ask = async (max: Record<string, number>): Promise<number[]> => {
+    const ask = async (max: Record<string, string | number>): Promise<number[]> => {
       const answer = await query<OrderAnswer>(subject, "order", { ...fields, ...max },
         end.signal);
       keep(answer.rows ?? []);
@@ -61,13 +64,17 @@ export function useOrder(subject: Subject, { filter, sort, version, step }: Requ
     };
     const look = async (): Promise<void> => {
       try {
-        const first = await ask({ max_results: FIRST, limit: SCREEN });
-        const whole = first.length < FIRST;
+        const screen = { max_results: FIRST, limit: SCREEN };
+        const [running, sorted] = await Promise.all([runningFirst
+          ? ask({ ...screen, filter: [filter, RUNNING].filter(Boolean).join(" AND ") }) : [],
+        ask(screen)]);
+        const first = join(running, sorted);
+        const whole = sorted.length < FIRST;
         const again = latest.current.of === of && latest.current.whole;
         const numbers = whole || !again ? first : join(first, latest.current.numbers);
         setOrder({ numbers, whole: whole || again, busy: false, of });
         if (!whole && !again) {
-          setOrder({ numbers: await ask({}), whole: true, busy: false, of });
+          setOrder({ numbers: join(running, await ask({})), whole: true, busy: false, of });
         }
       } catch (error) {
         if (!end.signal.aborted) {

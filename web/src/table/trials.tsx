@@ -126,6 +126,21 @@ JSX.Element {
   ))}</>;
 }
 
+/** A running trial has no results yet, so its metrics are marked, and get no differences. */
+function LatestCells({ keys, cells, trial, latest }:
+TableProps & { trial: Trial; latest: NonNullable<Trial["latest"]> }): JSX.Element {
+  const values = valuesOf({ ...trial, values: latest.metrics ?? {} }, keys, cells);
+  return (
+    <>
+      <td class="number latest" title="latest value"><Value value={latest.value} />{" "}
+        <span class="quiet">at step {latest.step.toLocaleString("en-US")}</span></td>
+      {keys.map((key, i) => (splitKey(key)[0] === "metrics"
+        ? <td key={i} class="number latest" title="latest value"><Value value={values[i]} /></td>
+        : <td key={i} class="number"><Value value={values[i]} /></td>))}
+    </>
+  );
+}
+
 /** Takes the remaining width, and wraps once. */
 function LineCell({ text }: { text: string | undefined }): JSX.Element {
   return <td class="line" title={text}><div>{text}</div></td>;
@@ -133,6 +148,7 @@ function LineCell({ text }: { text: string | undefined }): JSX.Element {
 
 function TrialRow({ trial, ...table }: TableProps & { trial: Trial }): JSX.Element {
   const { subject, keys, cells, best, baseline } = table;
+  const { latest } = trial;
   const isBaseline = trial.run_id === field("baseline");
   const name = trialName(subject, trial.number, trial.name);
   const missed = trial.missed === undefined ? undefined
@@ -155,8 +171,9 @@ function TrialRow({ trial, ...table }: TableProps & { trial: Trial }): JSX.Eleme
         {missed === undefined ? null : <span class="quiet"> {missed}</span>}
         {trial.continues === undefined ? null
           : <span class="quiet"> from {trial.continues}</span>}</td>
-      <ValueCells {...table} baseline={isBaseline ? undefined : baseline}
-        values={[trial.value, ...valuesOf(trial, keys, cells)]} />
+      {latest !== undefined ? <LatestCells {...table} {...{ trial, latest }} />
+        : <ValueCells {...table} baseline={isBaseline ? undefined : baseline}
+            values={[trial.value, ...valuesOf(trial, keys, cells)]} />}
       <td class="number">{duration(trial, stateOf(trial) === "running")}</td>
       <LineCell text={line} />
     </tr>
