@@ -72,6 +72,14 @@ class Run:
     def ancestors(self):
         return [self.parent, *self.parent.ancestors()] if self.parent else []
 
+    def holder(self, key):
+        """Itself, or for a parameter the nearest run above that has it."""
+        above = self.ancestors() if key.startswith("params") else []
+        return next((run for run in [self, *above] if key in run.values), self)
+
+    def group(self, key):
+        return group_of(key, self.holder(key).values.get(key))
+
 
 def make_runs(api, rng):
     experiments = [api.post("experiments/create", name=name)["experiment_id"] for name in "ab"]
@@ -106,7 +114,7 @@ def quoted(key):
 
 
 def draw_condition(rng):
-    """The text of a condition and its test."""
+    """The text of a condition, its key and its test."""
     key = rng.choice(KEYS)
     number, text = rng.choice((0.1, 1.0, 9.0)), rng.choice(VALUES)
     choices = [(f"> {number}", lambda value: as_number(value) > number),
@@ -120,7 +128,7 @@ def draw_condition(rng):
                     (f"!= {literal}", lambda value: value != text),
                     ("LIKE '0.%'", lambda value: value.startswith("0."))]
     words, test = rng.choice(choices)
-    return f"{quoted(key)} {words}", lambda run: (
+    return f"{quoted(key)} {words}", key, lambda run: (
         test is not None and test(run.values[key]) if key in run.values else test is None)
 
 
@@ -143,13 +151,14 @@ class Selection:
         chosen = rng.choice((None, experiments, experiments[:1], experiments[1:]))
         conditions = [draw_condition(rng) for _ in range(rng.choice((0, 0, 0, 1, 1, 2)))]
         self.parent = rng.choice((None, None, None, runs[0], rng.choice(runs[:20])))
-        self.fields = {"view": view, "filter": " AND ".join(text for text, _ in conditions)}
+        self.fields = {"view": view, "filter": " AND ".join(text for text, *_ in conditions)}
         self.fields.update({"experiments": ",".join(chosen)} if chosen else {})
         self.fields.update({"parent": self.parent.id} if self.parent else {})
         self.scope = {run for run in runs if run.experiment in (chosen or experiments)
                       and view in ("all", "deleted" if run.deleted else "active")}
-        self.runs = [run for run in self.scope if all(test(run) for _, test in conditions)
-                     and self.parent in (None, run.parent)]
+        inherits = any(key.startswith("metrics") for _, key, _ in conditions)
+        self.runs = [run for run in self.scope if self.parent in (None, run.parent) and all(
+            test(run.holder(key) if inherits else run) for _, key, test in conditions)]
 
     def children(self, parent):
         return sum(run.parent is parent for run in self.scope)
@@ -173,8 +182,7 @@ def check_tree(api, rng, selection):
     if mode == "group":
         value = rng.choice((None, *VALUES))
         fields.update({"group_by": "params.lr"}, **({} if value is None else {"group": value}))
-        runs = [run for run in runs if group_of("params.lr", run.values.get("params.lr")) ==
-                group_of("params.lr", value)]
+        runs = [run for run in runs if run.group("params.lr") == group_of("params.lr", value)]
     elif mode == "flat":
         fields["flat"] = 1
     elif not fields["filter"] and not selection.parent:
@@ -208,9 +216,12 @@ def check_tree(api, rng, selection):
 def check_groups(api, rng, selection):
     key = rng.choice(("params.my key", "tags.team"))
     groups = {}
+    summaries = {run.parent for run in selection.runs
+                 if run.parent and run.group(key) == run.parent.group(key)
+                 and not math.isnan(run.values.get("metrics.loss", math.nan))}
     for run in selection.runs:
-        groups.setdefault(group_of(key, run.values.get(key)), []).append(
-            run.values.get("metrics.loss", math.nan))
+        groups.setdefault(run.group(key), []).append(
+            math.nan if run in summaries else run.values.get("metrics.loss", math.nan))
     values = list(groups)
     descending, by_size = rng.random() < 0.5, rng.random() < 0.5
     sort_by(values, key, lambda value: value, descending and not by_size)

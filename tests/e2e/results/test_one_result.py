@@ -400,7 +400,7 @@ def check_sweep(v, s):
         check(view, lambda: [r["run_id"] for r in fetch()], [plain.id])
     check("runs --tree --filter", lambda: plain.id[:8] in v.text("runs", "--tree", s.name,
                                                                  "--filter", first), True)
-    other = ("--metric", "test", "--goal", "max")  # is read at its last step
+    other = ("--metric", "test", "--goal", "max")
     for view, fetch in {
         "table --metric": lambda: next(r for r in v.json("table", s.name, "--by", "x", *other)
                                        if r["params"]["x"] == plain.x)["metrics"]["test"]["mean"],
@@ -408,7 +408,7 @@ def check_sweep(v, s):
         "compare --metric": lambda: row(v.json("compare", plain.name, s.fate("other").name, *other),
                                         name="test")[plain.name],
     }.items():
-        check(view, fetch, fmean(run.curve[-1][1] for run in plain.runs))
+        check(view, fetch, plain.test)
 
 
 def check_parents(v, key, values):

@@ -31,12 +31,18 @@ def combined(lab: Lab) -> None:
 
 
 def earlier_release(lab: Lab) -> None:
+    """Releases before 0.4.0 stored the values of the first run."""
     run(lab, "mean")
     with closing(sqlite3.connect(f"{lab.home}/store.db")) as db, db:
         equal(db.execute("UPDATE latest SET value = 1 WHERE value = 12").rowcount, 1)
+        db.executescript("DROP VIEW v_run_results; DROP TABLE selected_values;"
+                         " PRAGMA user_version = 9")
     equal(lab.json("show", "mean/0")["metrics"]["cube"], 12)
     run(lab, "median")
     equal(len(lab.json("trials", "mean", "--filter", "metrics.cube = 12")), 1)
+    with closing(sqlite3.connect(f"{lab.home}/store.db")) as db:
+        equal(db.execute("SELECT repeat, value FROM v_run_results WHERE sweep = 'mean'"
+                         " AND key = 'cube' ORDER BY 1").fetchall(), [(1, 1), (2, 8), (3, 27)])
 
 
 SEEDED = """sweep: 1

@@ -4,7 +4,7 @@
 
 #include "analysis/results/results.h"
 
-/* "NAME VALUE PARAM=VALUE…"; the value "-" is a failure. */
+/* "NAME[@COMMIT] VALUE PARAM=VALUE…"; the value "-" is a failure. */
 static void add_run(struct run_table *table, struct str text)
 {
     struct result_run *run = run_table_add_run(table, NULL);
@@ -13,6 +13,11 @@ static void add_run(struct run_table *table, struct str text)
     assert_true(str_split_next(&text, ' ', &name));
     assert_true(str_split_next(&text, ' ', &word));
     run->name = mem_strndup(name.ptr, name.len);
+    char *at = strchr(run->name, '@');
+    if (at != NULL) {
+        *at = '\0';
+        run->commit = mem_strdup(at + 1);
+    }
     run->counts = true;
     run->outcome =
         num_parse_f64(word, &run->value) == ERR_OK ? OUTCOME_RESULT : OUTCOME_FAILED;
@@ -31,7 +36,16 @@ static void runs_are_averaged_only_on_evidence(void **state)
         size_t configurations;
         double best;
     } rows[] = {
-        { "a 1 lr=1e-3|b 3 lr=0.001", 1, 2 },
+        { "amber-otter-417 1 lr=1e-3|bold-hog-7 3 lr=0.001", 1, 2 },
+        { "7 1 x=1|trial_8 3 x=1|fit_5f3a1_00003 5 x=1", 1, 3 },
+        { "warmup-2k 1 x=1|swiglu 3 x=1|low 2 x=2", 3, 3 },
+        { "warmup-steps-200 1 x=1|warmup-steps-500 3 x=1", 2, 3 },
+        { "a 1 x=1|a 3 x=1", 1, 2 },
+        { "a 1 seed=0|a 3 seed=1|b 5 seed=0|b 7 seed=1", 2, 6 },
+        { "a - seed=0|a-again 1 seed=0|b 3 seed=1", 1, 2 },
+        { "a 1 x=1 seed=0|b 2 x=1 seed=0|c 5 x=2 seed=0|d 7 x=2 seed=1", 3, 6 },
+        { "a@c1 1 x=1|a@c2 3 x=1|a@c2 5 x=1", 2, 4 },
+        { "a@c1 1 seed=0|a@c2 3 seed=1", 1, 2 },
         { "a 1 trees=5|b 3 penalty=1|c 2", 3, 3 },
         { "a 1 x=1 seed=0|b 9 x=1 seed=1|c 6 x=2 seed=0|d 6 x=2 seed=1", 2, 6 },
         { "a 1 x=1 seed=17|b 3 x=2 seed=4", 2, 3 },
@@ -46,7 +60,7 @@ static void runs_are_averaged_only_on_evidence(void **state)
         { "a 1 n_fold=3|b 3 n_fold=5", 2, 3 },
         { "a 9 x=1 seed=0|b - x=1 seed=1|c 6 x=2 seed=0|d 6 x=2 seed=1", 2, 6 },
         { "a 9 x=1 seed=0|b 8 x=3 seed=0|c 6 x=2 seed=0|d 6 x=2 seed=1", 3, 6 },
-        { "a 1 x=1|b 1 x=1|c 5 x=2|d 4 x=3", 3, 5 },
+        { "a 1 x=1|a 1 x=1|c 5 x=2|d 4 x=3", 3, 5 },
     };
     UNUSED(state);
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
