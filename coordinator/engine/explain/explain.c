@@ -124,6 +124,16 @@ static bool why_suspect(const struct asking *ask)
     return false;
 }
 
+static bool why_repeating(const struct asking *ask)
+{
+    if (trial_awaits_runs(ask->trial)) {
+        because(ask, EXPLAIN_REPEATING,
+                mem_strdup("its first run has finished, and it waits for its repeats"),
+                NULL);
+    }
+    return trial_awaits_runs(ask->trial);
+}
+
 static bool why_stop_asked(const struct asking *ask)
 {
     const struct attempt *attempt = ask->trial->live;
@@ -368,8 +378,8 @@ static const why_fn queued_whys[] = {
 };
 
 static const why_fn running_whys[] = {
-    why_stop_asked, why_ask_tell,  why_no_coordinator, why_away,
-    why_prefetched, why_preparing, why_running,
+    why_repeating, why_stop_asked, why_ask_tell,  why_no_coordinator,
+    why_away,      why_prefetched, why_preparing, why_running,
 };
 
 static const why_fn ended_whys[] = { why_second_node, why_retry_limit,

@@ -54,6 +54,7 @@
     X(WORKING, "working")         /* attempts run */                                   \
     X(MODEL, "model")             /* what becomes of its best model, or became */      \
     /* of a trial that was given out */                                                \
+    X(REPEATING, "repeating") /* only its repeats are left */                          \
     X(STOP_ASKED, "stop_asked")                                                        \
     X(AWAY, "away")             /* its agent's connection is lost */                   \
     X(PREFETCHED, "prefetched") /* waits at its agent */                               \

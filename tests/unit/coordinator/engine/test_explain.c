@@ -513,6 +513,18 @@ static void test_phases_of_an_attempt(void **state)
     rig_fini(&rig);
 }
 
+static void test_repeating(void **state)
+{
+    UNUSED(state);
+    struct rig rig;
+    rig_init(&rig);
+    rig_hello(&rig, 1, "a", 1, 1);
+    rig_submit(&rig, SWEEP "repeats: 2\n");
+    rig_whole(&rig, 1, key(1, 0, 1), "acc", 1);
+    EXPECT(&rig, "s", 0, { EXPLAIN_REPEATING, "waits for its repeats", NULL });
+    rig_fini(&rig);
+}
+
 static void test_retries_are_counted(void **state)
 {
     UNUSED(state);
@@ -589,6 +601,7 @@ int main(void)
         TEST(test_the_last_ones_run),
         TEST(test_working),
         TEST(test_phases_of_an_attempt),
+        TEST(test_repeating),
         TEST(test_retries_are_counted),
         TEST(test_wrong_refs),
     };
