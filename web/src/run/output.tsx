@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // A run's log, followed while it runs. It is always rendered as plain text.
-import type { JSX } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { get } from "../api";
-import { Card } from "../ui";
+import { Card, stateOf } from "../ui";
+import type { Child } from "./children";
 import { append, NOTHING, trouble } from "./lines";
 import type { Lines } from "./lines";
 
@@ -61,6 +62,8 @@ interface Props {
   run: string;
   /** How many there are. */
   attempts: number;
+  /** Further controls. */
+  children?: ComponentChildren;
 }
 
 function Choice({ attempts, chosen, onChoose }: { attempts: number; chosen: number;
@@ -75,7 +78,7 @@ function Choice({ attempts, chosen, onChoose }: { attempts: number; chosen: numb
   );
 }
 
-export function Output({ run, attempts }: Props): JSX.Element {
+export function Output({ run, attempts, children }: Props): JSX.Element {
   const [attempt, setAttempt] = useState(0);
   const { lines, cut, live } = useOutput(run, attempt);
   const [search, setSearch] = useState("");
@@ -100,6 +103,7 @@ export function Output({ run, attempts }: Props): JSX.Element {
   return (
     <Card flush title="Output" note={live ? "live" : cut ? "the end of the log" : undefined}
       actions={<>
+        {children}
         <Choice attempts={attempts} chosen={attempt} onChoose={setAttempt} />
         {first === undefined || search !== "" ? null : <button onClick={jump}>First error</button>}
         <input type="search" aria-label="search the output" placeholder="Search output"
@@ -115,5 +119,24 @@ export function Output({ run, attempts }: Props): JSX.Element {
           .filter((line) => line.toLowerCase().includes(wanted)).join("\n")}</div>
       ))}</pre>
     </Card>
+  );
+}
+
+/** A repeated trial has a log for each run. It follows the running one until the user chooses. */
+export function RepeatedOutput({ run, attempts, runs }: Props & { runs: Child[] }): JSX.Element {
+  const [chosen, setChosen] = useState<string>();
+  const [followed, setFollowed] = useState(run);
+  const running = runs.find((one) => one.run_id !== run && stateOf(one) === "running")?.run_id;
+  useEffect(() => {
+    setFollowed((before) => running ?? before);
+  }, [running]);
+  const shown = chosen ?? followed;
+  return (
+    <Output key={shown} run={shown} attempts={shown === run ? attempts : 0}>
+      <label>Run <select value={shown} onChange={(event) => {
+        setChosen(event.currentTarget.value);
+      }}>{runs.map(({ run_id: id, name }) => <option key={id} value={id}>{name}</option>)}
+      </select></label>
+    </Output>
   );
 }

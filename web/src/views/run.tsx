@@ -15,13 +15,14 @@ import { useLoad, usePolled } from "../load";
 import { useMemory } from "../memory";
 import { Attempts } from "../run/attempts";
 import { Children, useChildren } from "../run/children";
+import type { Child } from "../run/children";
 import { Header } from "../run/header";
 import type { Position } from "../run/header";
 import { Datasets, RunModels } from "../run/lineage";
 import { Metrics, useMetrics } from "../run/metrics";
 import { Notes, Tags } from "../run/notes";
 import { Origin } from "../run/origin";
-import { Output } from "../run/output";
+import { Output, RepeatedOutput } from "../run/output";
 import { Params } from "../run/params";
 import { Schedule } from "../run/schedule";
 import { getRun } from "../run/tracked";
@@ -66,6 +67,13 @@ function Configuration({ parent }: { parent: RunDetails }): JSX.Element {
       {family === undefined ? null : <Children {...family} title={`Child runs of ${name}`} />}
     </div>
   );
+}
+
+function OutputTab({ run, nested }: { run: RunDetails; nested: Child[] }): JSX.Element {
+  const log = { run: run.run_id, attempts: run.attempts_list?.length ?? 0 };
+  const runs = nested.filter(({ kind }) => kind === "trial" || kind === "repeat");
+  return runs.length > 1 && window.winnowReport === undefined
+    ? <RepeatedOutput {...log} runs={runs} /> : <Output {...log} />;
 }
 
 function FilesTab({ run }: { run: RunDetails }): JSX.Element {
@@ -158,7 +166,7 @@ function Run({ run, position, version, onChange }: Props): JSX.Element {
           kind !== "trial")} />
       <Tabs field="at" label="parts of the run" tabs={tabs} open={tab} />
       <TabPanel class="run-panel" field="at" open={tab}>
-        {tab === "output" ? <Output run={id} attempts={attempts?.length ?? 0} />
+        {tab === "output" ? <OutputTab key={id} run={run} nested={family?.runs ?? []} />
           : tab === "files" ? <FilesTab run={run} /> : tab === "details" ? details : overview}
       </TabPanel>
     </>
