@@ -147,7 +147,7 @@ static enum err_code unknown_attribute(const struct parser *parser,
     filter_attr_names(parser->of, entity, flags, name, &names, &near);
     const char *what = entity == FILTER_DATASET     ? "dataset field"
                        : flags == FILTER_ATTR_ORDER ? "attribute to order by"
-                       : is_bare                    ? "attribute, parameter or metric"
+                       : is_bare && near == NULL    ? "attribute, parameter or metric"
                                                     : "attribute";
     struct str cut = str_sub(name, 0, 40);
     if (near != NULL) {

@@ -193,7 +193,10 @@ static json_t *find_numbers(struct subject *subject, struct search *search)
         DB_TRY(&reader->db, filter_order_parse(search->of, STR_LIT("number"),
                                                &search->order, &reader->db.failure));
     }
-    const struct columns *columns = cache_columns(reader, search->parent);
+    /* The cached search knows only last values. */
+    const struct columns *columns = results_need_overlay(&reader->db, search)
+                                        ? NULL
+                                        : cache_columns(reader, search->parent);
     if (columns == NULL || !cache_search(reader, columns, search, numbers)) {
         order_in_store(reader, search, numbers);
     }

@@ -306,6 +306,7 @@ void subject_reread(struct subject *subject, enum objective_read read)
         rank_members(subject, &as_in_file, 0);
     }
     subject->objective.read = read;
+    subject->is_reread = true;
     struct columns *columns = &subject->columns;
     int64_t key = search_name(db, subject->objective.metric);
     for (size_t i = 0; i < columns->rows; i++) {

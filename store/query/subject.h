@@ -54,6 +54,7 @@ struct subject {
     const struct trial_ranking *ranking;
     /* NULL for such a sweep, whose trials have their values in the store. */
     struct members *members;
+    bool is_reread; /* by subject_reread; else members have their usual results */
     /* private: */
     struct trial_ranking own_ranking;
     struct columns columns; /* with members, it owns only space, values and x */

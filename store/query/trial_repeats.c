@@ -4,11 +4,42 @@
 
 #include "analysis/findings/findings.h"
 #include "store/query/results/results.h"
+#include "store/query/results/run_results.h"
 
 #include <math.h>
 
 /* A spread below this share of the value is the rounding error of a mean. */
 #define ROUNDING_SHARE 1e-12
+
+static void take_value(void *ctx, const char *name, double value, bool is_at_step)
+{
+    UNUSED(name);
+    UNUSED(is_at_step);
+    *(double *)ctx = value;
+}
+
+/* For a ranking by another metric or `read` than the sweep's. */
+static size_t
+read_other_values(const struct subject *subject, uint64_t trial, double *values)
+{
+    struct db *db = &subject->reader->db;
+    int64_t key = search_name(db, subject->objective.metric);
+    size_t len = 0;
+    for (struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, trial); stmt_next(row);) {
+        uint64_t run = col_u64(row, 0);
+        double value = (double)NAN;
+        if (subject->is_reread) {
+            value = run_own_result_reread(db, run, key,
+                                          objective_reads(&subject->objective));
+        } else {
+            (void)run_own_results_each(db, run, key, take_value, &value);
+        }
+        if (isfinite(value) && len < RUNS_MAX) {
+            values[len++] = value;
+        }
+    }
+    return len;
+}
 
 struct repeats trial_repeats_read(const struct subject *subject,
                                   const struct columns *columns,
@@ -20,7 +51,10 @@ struct repeats trial_repeats_read(const struct subject *subject,
     size_t len = 0;
     struct stmt *run =
         stmt_of(&subject->reader->db, SQL_RUNS_OF_TRIAL, columns->runs[row]);
-    /* Repeats store only the sweep's own objective. */
+    if (subject->members != NULL && stmt_next(run)) {
+        stmt_end(run);
+        len = read_other_values(subject, columns->runs[row], values);
+    }
     while (subject->members == NULL && stmt_next(run)) {
         if (col_i64(run, 5) == 0) {
             continue; /* its seed was removed */

@@ -6,6 +6,7 @@
 #include <math.h>
 
 #include "core/states.h"
+#include "store/query/results/run_results.h"
 #include "store/track/search.h"
 
 /* Of more trials, the curves of the best ones are examined. */
@@ -246,6 +247,22 @@ static void note_lengths(const struct subject *subject, json_t *notes)
     }
 }
 
+static void note_other_metric(const struct subject *subject, json_t *notes)
+{
+    struct db *db = &subject->reader->db;
+    struct stmt *row = stmt_of(db, SQL_SWEEP_TEXT_OF, subject->run);
+    bool is_at_step =
+        stmt_next(row) && db_sweep_facts(db, col_text(row, 0)).read != READ_LAST;
+    stmt_end(row);
+    add_note(notes,
+             mem_printf(is_at_step
+                            ? "trials are ranked by '%s' alone, by default at the step "
+                              "that the sweep's objective selects"
+                            : "trials are ranked by '%s' alone, without the "
+                              "sweep's own objective and constraints",
+                        subject->objective.metric));
+}
+
 json_t *subject_notes(struct subject *subject, bool params)
 {
     json_t *notes = json_array();
@@ -258,10 +275,7 @@ json_t *subject_notes(struct subject *subject, bool params)
         note_ties(subject, notes);
     }
     if (!subject_is_logged(subject)) {
-        add_note(notes,
-                 mem_printf("trials are ranked by '%s' alone, without the sweep's "
-                            "own objective and constraints",
-                            subject->objective.metric));
+        note_other_metric(subject, notes);
         return notes;
     }
     note_autologging(subject, notes);
@@ -272,6 +286,14 @@ json_t *subject_notes(struct subject *subject, bool params)
         json_push(notes, json_incref(json_array_get(inferred, i)));
     }
     return notes;
+}
+
+/* Otherwise no single curve's end has decided the ranking. */
+static bool has_last_values(const struct subject *subject, uint64_t run)
+{
+    AUTO_RUN_RESULTS struct run_results results =
+        run_results_read(&subject->reader->db, run, 0, REPEATS_COMBINED);
+    return results.read == READ_LAST && !results.is_repeated;
 }
 
 /* The best value of a run's curve; NaN: none. */
@@ -293,7 +315,9 @@ void subject_put_peak(struct subject *subject, size_t best_row, json_t *findings
     AUTO_STANDINGS struct standings standings =
         subject_standings(subject, columns, PEAKS_READ_MAX);
     int64_t key = search_name(&subject->reader->db, subject->objective.metric);
-    double best = read_peak(subject, columns->runs[best_row], key);
+    double best = has_last_values(subject, columns->runs[best_row])
+                      ? read_peak(subject, columns->runs[best_row], key)
+                      : (double)NAN;
     uint32_t peak_trial = columns->numbers[best_row];
     for (size_t i = 0; i < standings.ranked && i < PEAKS_READ_MAX && !isnan(best);
          i++) {

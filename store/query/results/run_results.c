@@ -161,21 +161,28 @@ run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view vie
     return results;
 }
 
+double run_own_result_reread(struct db *db,
+                             uint64_t run,
+                             int64_t key,
+                             enum objective_read read)
+{
+    CLEANUP(source_fini) struct result_source source = { .run.key = run };
+    double value = 0;
+    (void)read_source(db, run, false, &source);
+    (void)run_metric_read(db, &source.run, key, read, &value);
+    return value;
+}
+
 double
 run_result_reread(struct db *db, uint64_t run, int64_t key, enum objective_read read)
 {
     AUTO_VEC sample values = { 0 };
-    bool uses_median = false;
+    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+    (void)read_source(db, run, false, &source);
     for (struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, run); stmt_next(row);) {
-        CLEANUP(source_fini)
-        struct result_source source = { .run.key = col_u64(row, 0) };
-        double value = 0;
-        (void)read_source(db, source.run.key, false, &source);
-        (void)run_metric_read(db, &source.run, key, read, &value);
-        vec_push(&values, value);
-        uses_median = source.uses_median;
+        vec_push(&values, run_own_result_reread(db, col_u64(row, 0), key, read));
     }
-    return summarize(&values, uses_median).value;
+    return summarize(&values, source.uses_median).value;
 }
 
 void run_results_fini(struct run_results *results)

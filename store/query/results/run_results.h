@@ -42,6 +42,11 @@ bool run_own_results_each(
 /* One metric of any run, read in another way than its objective says. */
 double
 run_result_reread(struct db *db, uint64_t run, int64_t key, enum objective_read read);
+/* The same without its repeats. */
+double run_own_result_reread(struct db *db,
+                             uint64_t run,
+                             int64_t key,
+                             enum objective_read read);
 void run_results_fini(struct run_results *results);
 #define AUTO_RUN_RESULTS CLEANUP(run_results_fini)
 

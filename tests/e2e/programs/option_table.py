@@ -228,7 +228,7 @@ RESULTS = [
     TestedIn("best [--read]", "e2e/search/test_findings.py:other_reads"),
     TestedIn("confirm [--guess]", "e2e/search/test_findings.py:best_after_confirm"),
     TestedIn("best [--expected]", "e2e/sweeps/t6600_reproduce.py:lucky"),
-    Effect("best study --goal min [--metric size]", "^value +100$"),
+    Effect("best study --goal min [--metric size]", "^size +100$"),
     Effect("best study --metric loss [--goal max]", "^name +child12$"),
     Effect("trials g [--columns trial,y]", "^trial +y$"),
     Effect("trials g [--all-metrics]", "other"),
@@ -274,7 +274,7 @@ RESULTS = [
     Effect("compare child1 child2 --metric loss [--goal max]", r"1\.25 ?\*"),
     Effect("importance study [--fast]", "best tenth of the trials"),
     Effect("importance study --goal min [--metric size]", "^depth +100 %"),
-    *[Effect(f"{line} study --goal max [--metric size]", "^value +102$", then="best study")
+    *[Effect(f"{line} study --goal max [--metric size]", "^size +102$", then="best study")
       for line in ["failures", "report", "plot history"]],
     *[Effect(f"{line} study --metric loss [--goal max]", "^name +child12$", then="best study")
       for line in ["importance", "failures", "report", "plot history"]],

@@ -119,6 +119,17 @@ for (const sweep of SWEEPS) {
         byTest.map((x) => [x, result(x, "test"), result(x, "val")]));
       await eventually(card, result(byTest[0], "test"));
       await eventually(legend, byTest.map((x) => [`${name}/${x - 1}`, result(x, "test")]));
+      if (seeds.length > 1) {
+        await page.locator(".best-card").getByText(
+          `±${deviation(runsOf(sweep, 1, "test")).toPrecision(2)} per run`).waitFor();
+      }
+    });
+
+    test("filtered by a metric", async () => {
+      await open(`sweeps/${name}?${columns("params.x", "metrics.test")}`);
+      await page.getByLabel("Filter").fill(`test = ${result(2, "test")}`);
+      await page.keyboard.press("Enter");
+      await eventually(numbersOf(trials(), "x", "test"), [[2, result(2, "test")]]);
     });
 
     test("its table of results", async () => {
@@ -176,6 +187,16 @@ test("running trials come first, with their latest values marked", async () => {
   assert.equal((await rowsOf(trials()))[0].val, `${val} at step 3`);
   await eventually(card, resultOf(sweep, 3, "val"));
   winnow("stop", "live");
+});
+
+test("the output of a repeated trial follows its running seed", async () => {
+  winnow("submit", writeSweep({ name: "later", read: "last", seeds: [1, 2] },
+    "; [ {x}{seed} != 12 ] || sleep 600"));
+  await open("sweeps/later/0?at=output");
+  await page.getByText(`val=${curveOf(1, 2)[1].val} `).waitFor();
+  await page.getByRole("combobox", { name: "Run" }).selectOption({ index: 0 });
+  await page.getByText(`val=${curveOf(1, 1)[1].val} `).waitFor();
+  winnow("stop", "later");
 });
 
 // ---- logged runs ----

@@ -167,7 +167,7 @@ static void test_filter(void **state)
     assert_int_equal(keys(&model, "/value > 1q\n"), TOP_FETCH);
     top_model_request(&model, &request);
     assert_string_equal(request.filter, "value > 1q");
-    assert_string_equal(request.order, "start_time desc");
+    assert_string_equal(request.order, "running desc, start_time desc");
     assert_true(request.force);
     top_request_fini(&request);
     struct top_update update = { .rejected = true,
