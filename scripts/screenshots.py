@@ -52,12 +52,12 @@ def views(winnow: str) -> list[tuple[str, str, int]]:
     compared = ",".join([best, *(trial["run_id"] for trial in finished[:2])])
     lines = ",".join(run_id[:10] for run_id in [best, *(trial["run_id"] for trial in finished[:4])])
     return [
-        ("web", "sweeps/train?plot=overview", 740),
+        ("web", "sweeps/train?plot=overview", 724),
         ("slices", "sweeps/train?plot=parameters", 822),
-        ("charts", f"sweeps/train?plot=charts&lines={lines}", 880),
-        ("front", "sweeps/few-terms?plot=overview", 1044),
-        ("trial", f"runs/{best}", 720),
-        ("compare", f"compare?runs={compared}", 1016),
+        ("charts", f"sweeps/train?plot=charts&lines={lines}", 750),
+        ("front", "sweeps/few-terms?plot=overview", 1070),
+        ("trial", f"runs/{best}", 764),
+        ("compare", f"compare?runs={compared}", 1170),
         ("runs", "experiments/0?filter=lr%20%3C%200.01", 600),
     ]
 
