@@ -28,6 +28,9 @@ def matrix(space: Workspace) -> None:
     for version in VERSIONS:
         space.write({"paper.yaml": sweep_file("paper", version)})
         space.require(space.old, f"run paper.yaml {RUN}")
+    for seeds in "1, 2, 3", "1, 2":
+        space.write({"fewer.yaml": sweep_file("fewer", MATRIX % (seeds, 2, "a"))})
+        space.require(space.old, f"run fewer.yaml {RUN}")
 
     def read(program: str) -> dict[str, object]:
         return {command: space.observe(program, command) for command in READS}
@@ -38,9 +41,6 @@ def matrix(space: Workspace) -> None:
     space.compare("trainings", trained, ledger.read_text())
     space.compare_all("after run: ", stored, read(space.new))
 
-    for seeds in "1, 2, 3", "1, 2":
-        space.write({"fewer.yaml": sweep_file("fewer", MATRIX % (seeds, 2, "a"))})
-        space.require(space.old, f"run fewer.yaml {RUN}")
     space.write({"fresh.yaml": sweep_file("fresh", MATRIX % ("1, 2", 2, "a"))})
     space.require(space.new, f"run fresh.yaml {RUN}")
     space.compare("the table after removing a seed", space.require(space.new, "table fresh"),

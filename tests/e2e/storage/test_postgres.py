@@ -138,6 +138,16 @@ def pruned_and_resumed(lab):
     wait_for("equal tables", lambda: not differing(lab))
 
 
+def first_layout(lab):
+    drop()
+    lab.winnow("run", lab.write("a.yaml", grid("a", 1, 1)), "-q", "--http", "none")
+    export(lab, "--points")
+    server.sql("DROP TABLE winnow.v_run_results; UPDATE winnow.v_latest SET trial = 2;"
+               "UPDATE winnow.export_state SET layout = 1")
+    export(lab, "--points")
+    equal(differing(lab), [])
+
+
 def shared_home(lab):
     drop()
     lab.winnow("run", lab.write("a.yaml", grid("a", 1, 1)), "-q", "--http", "none")
@@ -219,4 +229,4 @@ def import_by_uri(lab):
 
 with Postgres() as server:
     main(kills, refusals, import_by_uri, each_change, pruned_and_resumed, shared_home,
-         published_tables)
+         published_tables, first_layout)
