@@ -3,6 +3,7 @@
 #include "core/tracking/tracking.h"
 #include "store/query/cell_labels.h"
 #include "store/query/results/results.h"
+#include "store/query/results/run_results.h"
 #include "store/track/search_names.h"
 
 #include <math.h>
@@ -421,6 +422,18 @@ static bool names_param(struct result_set *set, const struct filter_clause *clau
     return found;
 }
 
+/* Empty unless the clause compares a metric whose result is not the last value. */
+static struct run_results compared_results(struct db *db,
+                                           const struct result_run *run,
+                                           const struct filter_clause *clause)
+{
+    int64_t key = clause->key.entity == FILTER_METRIC && filter_is_numeric(clause)
+                      ? search_name(db, clause->key.name)
+                      : 0;
+    return key != 0 ? run_results_read(db, run->key, key, REPEATS_COMBINED)
+                    : (struct run_results){ .read = READ_LAST };
+}
+
 static void apply_clause(struct result_set *set, const struct filter_clause *clause)
 {
     const struct result_param *param =
@@ -442,8 +455,13 @@ static void apply_clause(struct result_set *set, const struct filter_clause *cla
         bool is_sweep = tested->repeat == 0 && tested->name == NULL;
         const struct result_value *label =
             is_sweep && param != NULL ? value_list_find(&tested->values, param) : NULL;
+        AUTO_RUN_RESULTS struct run_results results =
+            compared_results(&set->reader->db, tested, clause);
         if (label != NULL) {
             run->counts = cell_label_matches(&set->reader->db, label->text, clause);
+        } else if (results.metrics.len > 0) {
+            run->counts =
+                filter_matches_number(clause, results.metrics.ptr[0].runs.value);
         } else {
             stmt_again(&test);
             sql_bind(&sql, &test);

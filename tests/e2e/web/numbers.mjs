@@ -126,10 +126,12 @@ for (const sweep of SWEEPS) {
     });
 
     test("filtered by a metric", async () => {
-      await open(`sweeps/${name}?${columns("params.x", "metrics.test")}`);
-      await page.getByLabel("Filter").fill(`test = ${result(2, "test")}`);
+      await open(`sweeps/${name}?plot=charts&${columns("params.x", "metrics.test")}`);
+      await page.getByLabel("Filter").fill(`test <= ${result(2, "test")}`);
       await page.keyboard.press("Enter");
-      await eventually(numbersOf(trials(), "x", "test"), [[2, result(2, "test")]]);
+      const matching = XS.toReversed().filter((x) => result(x, "test") <= result(2, "test"));
+      await eventually(numbersOf(trials(), "x", "test"), matching.map((x) => [x, result(x, "test")]));
+      await eventually(legend, matching.map((x) => [`${name}/${x - 1}`, result(x, "val")]));
     });
 
     test("its table of results", async () => {

@@ -7,7 +7,7 @@ import { lineId } from "../charts/runs";
 import { own } from "../experiments/keys";
 import { contains } from "../experiments/search";
 import { apart, byName, exact, span, time } from "../format";
-import { readingOf } from "../run/metrics";
+import { readingOf, SYSTEM } from "../run/metrics";
 import { Scroll } from "../scroll";
 import { StateBadge, stateOf, Swatch, useListing, Value } from "../ui";
 import { BaselinePin, changeOf, Difference, goalOf } from "./baseline";
@@ -157,7 +157,8 @@ export function ComparisonTable(props: TableProps): JSX.Element {
   const measured = new Set(runs.flatMap((run) => Object.keys(run.metrics ?? {})
     .filter((name) => run.repeated_params?.includes(name) !== true)));
   const isObjective = (name: string): number => Number(runs.some((run) => run.objective === name));
-  const names = [...measured].sort((a, b) => isObjective(b) - isObjective(a) || byName(a, b));
+  const names = [...measured].sort((a, b) => isObjective(b) - isObjective(a) ||
+    Number(SYSTEM.test(a)) - Number(SYSTEM.test(b)) || byName(a, b));
   const metrics = runs.map((run) =>
     Object.fromEntries(names.map((name) => [name, own(run.metrics, name)])));
   return (

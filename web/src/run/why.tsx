@@ -46,7 +46,8 @@ export function Why({ run, explanation, history }: Props): JSX.Element | null {
   const explained = run.state === "finished" ? [] : explanation?.reasons ?? [];
   const reasons: Reason[] = explained.length > 0 || run.cause === undefined ? explained
     : [{ text: run.cause }];
-  const tail = history?.log_tail;
+  // While a later seed runs, the lines are those of the first.
+  const tail = run.repeated === true && run.state === "running" ? undefined : history?.log_tail;
   return reasons.length === 0 && tail === undefined ? null : (
     <div class={run.state === "failed" ? "notice bad" : "notice"}>
       {reasons.map(({ text, change }) => (
