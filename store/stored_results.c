@@ -4,7 +4,7 @@
 
 #include "base/json.h"
 #include "core/repeat.h"
-#include "store/query/results/run_results.h"
+#include "store/run_metrics.h"
 
 static void repeat_metrics_put(struct db *db, uint64_t run, json_t *metrics)
 {

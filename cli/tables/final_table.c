@@ -6,7 +6,6 @@
 #include "base/shell_word.h"
 #include "cli/io/io.h"
 #include "cli/term/term.h"
-#include "cli/term/term.h"
 #include "client/connection/where.h"
 
 #define ROWS_MAX 20

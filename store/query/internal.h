@@ -128,9 +128,6 @@ struct stmt *curve_stmt(struct db *db, uint64_t run, int64_t key, bool with_time
  * metric_ends_with_result. */
 size_t curve_len_without_result(
     struct db *db, uint64_t run, int64_t key, const int64_t *steps, size_t len);
-/* The steps and values that reports_read reads. */
-struct stmt *
-reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t limit);
 
 /* Adds `read` to findings if another `read` than `last` clearly prefers another of
  * these trials than the first. `rows` index the columns, the most promising first;

@@ -5,34 +5,10 @@
 #include <math.h>
 
 #include "analysis/findings/findings.h"
-#include "base/minmax.h"
+#include "store/run_metrics.h"
 
 /* The finding reads no more points, however large the sweep is. */
 #define FINDING_POINTS_MAX 100000u
-
-/* `own` reads a single attempt, and takes a limit if that is not negative. */
-static struct stmt *
-points_stmt(struct db *db, enum sql_id own, uint64_t run, int64_t key, int64_t limit)
-{
-    struct joined_range range = joined_range(db, run);
-    bool joined = range.from < range.newest;
-    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
-    bind_i64(row, key);
-    bind_i64(row, joined ? range.from : range.newest);
-    if (joined || limit >= 0) {
-        bind_i64(row, limit);
-        bind_i64(row, 0);
-    }
-    return row;
-}
-
-struct stmt *
-reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t limit)
-{
-    /* Logged points of one millisecond have no order other than their steps. */
-    return points_stmt(db, is_logged ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS, run, key,
-                       (int64_t)min_u64(limit, INT64_MAX));
-}
 
 struct stmt *curve_stmt(struct db *db, uint64_t run, int64_t key, bool with_times)
 {

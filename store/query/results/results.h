@@ -48,16 +48,6 @@ struct result_set {
     bool counts_running;      /* no logged run has finished */
 };
 
-/* What a run is judged by. */
-struct run_reading {
-    struct db *db;
-    const char *metric; /* of the objective, borrowed; may be NULL */
-    int64_t key;        /* of that */
-    enum objective_read read;
-    int64_t likely_step; /* at which the objective has its value; only a shortcut */
-    int64_t only_key;    /* no other metric is wanted; 0: all are */
-};
-
 /* ---- result_runs.c ---- */
 
 /* Reads the runs, with their own parameters and their states. */
@@ -83,26 +73,6 @@ void result_metrics_each(const struct result_set *set,
 const char *result_set_criterion(const struct result_set *set);
 void result_set_fini(struct result_set *set);
 #define AUTO_RESULT_SET CLEANUP(result_set_fini)
-
-/* ---- run_metrics.c ---- */
-
-typedef VEC(struct report_point) run_curve;
-
-/* In the order of the reports. The caller frees it. */
-run_curve run_curve_read(struct db *db, const struct result_run *run, int64_t key);
-/* The run's own value of a metric, read in this way. False if it has not reported it.
- */
-bool run_metric_read(struct db *db,
-                     const struct result_run *run,
-                     int64_t key,
-                     enum objective_read read,
-                     double *value_out);
-
-/* Visits each metric, read where the objective is. */
-void run_metrics_each(const struct run_reading *reading,
-                      const struct result_run *run,
-                      run_metric_fn *visit,
-                      void *ctx);
 
 /* ---- names.c: arrays of strings, as new references ---- */
 

@@ -5,68 +5,20 @@
 
 #include <math.h>
 
+#include "store/query/internal.h"
 #include "store/query/results/results.h"
 
-/* Columns of SQL_RESULT_SOURCE. */
-enum {
-    COL_TEXT,
-    COL_METRIC,
-    COL_MAXIMIZE,
-    COL_REPEAT,
-    COL_HAS_REPEATS,
-    COL_OWN_VALUE,
-    COL_VALUE,
-    COL_STEP,
-    COL_FAILED,
-    COL_ATTEMPTS
-};
-
-struct result_source {
-    struct result_run run;
-    struct run_reading reading;
-    char *metric;
-    double value; /* of the trial, as the engine has combined it */
-    bool uses_median;
-};
-
-static void source_fini(struct result_source *source)
+bool run_metric_read(struct db *db,
+                     const struct result_run *run,
+                     int64_t key,
+                     enum objective_read read,
+                     double *value_out)
 {
-    mem_free(source->metric);
-}
-
-/* False if its last values are its results. */
-static bool
-read_source(struct db *db, uint64_t run, bool even_so, struct result_source *out)
-{
-    struct stmt *row = stmt_of(db, SQL_RESULT_SOURCE, run);
-    if (!stmt_next(row)) {
-        return false;
+    bool found = run_own_metric_read(db, run, key, read, value_out);
+    if (!found && run->repeat > 0 && run->has_children) {
+        *value_out = parent_value(db, run->key, key).folds.value;
     }
-    struct sweep_facts facts = db_sweep_facts(db, col_text(row, COL_TEXT));
-    const struct objective objective = { .goal = col_i64(row, COL_MAXIMIZE) != 0
-                                                     ? GOAL_MAX
-                                                     : GOAL_MIN,
-                                         .read = facts.read };
-    out->run = (struct result_run){ .key = run,
-                                    .repeat = col_u32(row, COL_REPEAT),
-                                    .has_children = col_i64(row, COL_HAS_REPEATS) != 0,
-                                    .has_failed = col_i64(row, COL_FAILED) != 0,
-                                    .value = col_f64(row, COL_OWN_VALUE) };
-    out->reading = (struct run_reading){ db, .read = objective_reads(&objective),
-                                         .likely_step = col_i64(row, COL_STEP) };
-    out->value = col_f64(row, COL_VALUE);
-    out->uses_median = facts.uses_median;
-    /* A resumed trial may have points beyond its last step. */
-    bool differs = even_so || out->run.has_children || facts.read != READ_LAST
-                   || col_i64(row, COL_ATTEMPTS) > 1;
-    if (differs && facts.has_objective) {
-        out->reading.metric = out->metric = mem_strdup(col_text(row, COL_METRIC));
-    }
-    stmt_end(row);
-    if (out->metric != NULL) {
-        out->reading.key = search_name(db, out->metric);
-    }
-    return differs;
+    return found;
 }
 
 /* The values of one metric in the runs that are combined. */
@@ -83,29 +35,6 @@ static void add_value(void *ctx, const char *name, double value, bool is_at_step
     if (!isnan(value)) {
         vec_push(values, value);
     }
-}
-
-static void
-visit_run(struct result_source *source, int64_t key, run_metric_fn *visit, void *ctx)
-{
-    const struct run_reading *reading = &source->reading;
-    if (isnan(source->run.value) && reading->metric != NULL) {
-        (void)run_metric_read(reading->db, &source->run, reading->key, reading->read,
-                              &source->run.value);
-    }
-    source->reading.only_key = key;
-    run_metrics_each(reading, &source->run, visit, ctx);
-}
-
-bool run_own_results_each(
-    struct db *db, uint64_t run, int64_t key, run_metric_fn *visit, void *ctx)
-{
-    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
-    bool found = read_source(db, run, true, &source);
-    if (found) {
-        visit_run(&source, key, visit, ctx);
-    }
-    return found;
 }
 
 /* Returns whether any has finished. */
@@ -131,9 +60,9 @@ static struct run_summary summarize(const sample *values, bool median)
 struct run_results
 run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view)
 {
-    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
+    CLEANUP(result_source_fini) struct result_source source = { .metric = NULL };
     CLEANUP(map_str_fini) struct map_str samples = { 0 };
-    if (!read_source(db, run, false, &source)) {
+    if (!result_source_read(db, run, false, &source)) {
         return (struct run_results){ .read = READ_LAST };
     }
     struct run_results results = { .read = source.reading.read,
@@ -143,7 +72,7 @@ run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view vie
     bool is_combined = results.is_repeated && view == REPEATS_COMBINED
                        && add_finished_runs(&source, key, &samples);
     if (!is_combined) {
-        visit_run(&source, key, add_value, &samples);
+        result_source_each(&source, key, add_value, &samples);
     }
     const char *name = NULL;
     void *values = NULL;
@@ -166,9 +95,9 @@ double run_own_result_reread(struct db *db,
                              int64_t key,
                              enum objective_read read)
 {
-    CLEANUP(source_fini) struct result_source source = { .run.key = run };
+    CLEANUP(result_source_fini) struct result_source source = { .run.key = run };
     double value = 0;
-    (void)read_source(db, run, false, &source);
+    (void)result_source_read(db, run, false, &source);
     (void)run_metric_read(db, &source.run, key, read, &value);
     return value;
 }
@@ -177,8 +106,8 @@ double
 run_result_reread(struct db *db, uint64_t run, int64_t key, enum objective_read read)
 {
     AUTO_VEC sample values = { 0 };
-    CLEANUP(source_fini) struct result_source source = { .metric = NULL };
-    (void)read_source(db, run, false, &source);
+    CLEANUP(result_source_fini) struct result_source source = { .metric = NULL };
+    (void)result_source_read(db, run, false, &source);
     for (struct stmt *row = stmt_of(db, SQL_AVERAGED_RUNS, run); stmt_next(row);) {
         vec_push(&values, run_own_result_reread(db, col_u64(row, 0), key, read));
     }

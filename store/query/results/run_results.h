@@ -9,6 +9,7 @@
 
 #include "core/repeat.h"
 #include "store/query/query.h"
+#include "store/run_metrics.h"
 #include "store/track/run_set.h"
 
 /* A repeated trial is also its own first run. */
@@ -34,11 +35,12 @@ struct run_results {
 /* `key` selects one metric; 0: all. */
 struct run_results
 run_results_read(struct db *db, uint64_t run, int64_t key, enum repeats_view view);
-/* `is_at_step` is false for the last value of a curve that lacks the selected step. */
-typedef void run_metric_fn(void *ctx, const char *name, double value, bool is_at_step);
-/* Visits the results of a trial's first run or of a repeat. False for any other run. */
-bool run_own_results_each(
-    struct db *db, uint64_t run, int64_t key, run_metric_fn *visit, void *ctx);
+/* As run_own_metric_read, but a trial that lacks it has the mean of its folds. */
+bool run_metric_read(struct db *db,
+                     const struct result_run *run,
+                     int64_t key,
+                     enum objective_read read,
+                     double *value_out);
 /* One metric of any run, read in another way than its objective says. */
 double
 run_result_reread(struct db *db, uint64_t run, int64_t key, enum objective_read read);

@@ -1,11 +1,35 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* run_metrics.c – the metrics of a single run. */
-#include "store/query/results/results.h"
+#include "store/run_metrics.h"
 
 #include <float.h>
 #include <math.h>
 
-#include "store/query/internal.h"
+#include "base/minmax.h"
+#include "store/store_internal.h"
+
+struct stmt *
+points_stmt(struct db *db, enum sql_id own, uint64_t run, int64_t key, int64_t limit)
+{
+    struct joined_range range = joined_range(db, run);
+    bool joined = range.from < range.newest;
+    struct stmt *row = stmt_of(db, joined ? SQL_JOINED_POINTS : own, run);
+    bind_i64(row, key);
+    bind_i64(row, joined ? range.from : range.newest);
+    if (joined || limit >= 0) {
+        bind_i64(row, limit);
+        bind_i64(row, 0);
+    }
+    return row;
+}
+
+struct stmt *
+reports_stmt(struct db *db, uint64_t run, int64_t key, bool is_logged, size_t limit)
+{
+    /* Logged points of one millisecond have no order other than their steps. */
+    return points_stmt(db, is_logged ? SQL_METRIC_POINTS : SQL_METRIC_REPORTS, run, key,
+                       (int64_t)min_u64(limit, INT64_MAX));
+}
 
 run_curve run_curve_read(struct db *db, const struct result_run *run, int64_t key)
 {
@@ -34,11 +58,11 @@ static double reduce(const run_curve *curve, enum objective_read read)
     return reducer_value(&reducer, read, NULL);
 }
 
-bool run_metric_read(struct db *db,
-                     const struct result_run *run,
-                     int64_t key,
-                     enum objective_read read,
-                     double *value_out)
+bool run_own_metric_read(struct db *db,
+                         const struct result_run *run,
+                         int64_t key,
+                         enum objective_read read,
+                         double *value_out)
 {
     struct stmt *row = stmt_of(db, SQL_METRIC_OF_RUN, run->key);
     bind_i64(row, key);
@@ -48,8 +72,6 @@ bool run_metric_read(struct db *db,
     if (found && (read != READ_LAST || !has_own_latest(run))) {
         AUTO_VEC run_curve curve = run_curve_read(db, run, key);
         value = reduce(&curve, read);
-    } else if (!found && run->repeat > 0 && run->has_children) {
-        value = parent_value(db, run->key, key).folds.value;
     }
     /* MLflow's databases store an infinity as the largest number. */
     *value_out = fabs(value) == DBL_MAX ? copysign(HUGE_VAL, value) : value;
@@ -93,7 +115,7 @@ static position_list last_counted(const struct run_reading *reading,
     position_list positions = { 0 };
     double last = run->value;
     if (isnan(run->value) || !has_own_latest(run)
-        || !run_metric_read(reading->db, run, reading->key, READ_LAST, &last)
+        || !run_own_metric_read(reading->db, run, reading->key, READ_LAST, &last)
         || last == run->value) {
         return positions;
     }
