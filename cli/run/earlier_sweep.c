@@ -63,7 +63,11 @@ static enum file_wish ask_to_continue(const char *name, const json_t *earlier)
     if (!json_flag(earlier, "editable")) {
         output_say("its results may not be comparable with new ones");
     }
-    if (is_exhausted || !json_flag(earlier, "editable")) {
+    /* After an edit such as `run.parallel`, a new sweep would repeat the same trials.
+     */
+    bool is_same_search =
+        spec_keys_changes(json_text(earlier, "differs")) < 1u << CHANGE_REPEATS;
+    if ((is_exhausted && !is_same_search) || !json_flag(earlier, "editable")) {
         int answer = ask(QUESTION " [c/N] ", "new", "continue");
         return answer < 0 ? WISH_NONE : answer == 0 ? WISH_NEW : WISH_CONTINUE;
     }

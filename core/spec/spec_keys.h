@@ -62,8 +62,7 @@ struct sweep_spec;
 struct spec_change sweep_spec_change(const struct sweep_spec *a,
                                      const struct sweep_spec *b);
 
-/* Whether trials may compute something else after these keys have changed. `keys` is a
- * list as sweep_spec_diff writes it. */
-bool spec_keys_change_program(const char *keys);
+/* A bit for each enum key_change in a list as sweep_spec_diff writes it. */
+unsigned spec_keys_changes(const char *keys);
 
 #endif

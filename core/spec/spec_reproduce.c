@@ -175,14 +175,13 @@ spec_reproduce_text(const struct spec_reproduce *of, char **text_out, struct err
     return code;
 }
 
-bool spec_keys_change_program(const char *keys)
+unsigned spec_keys_changes(const char *keys)
 {
     struct str rest = str_from(keys);
     struct str key;
+    unsigned found = 0;
     while (str_split_next(&rest, ',', &key)) {
-        if (spec_key_change(str_trim(key)).kind == CHANGE_PROGRAM) {
-            return true;
-        }
+        found |= 1u << spec_key_change(str_trim(key)).kind;
     }
-    return false;
+    return found;
 }

@@ -75,7 +75,8 @@ edit_time(struct store_reader *reader, uint64_t sweep, bool with_observed)
     while (stmt_next(row)) {
         const char *changed = col_text(row, 2);
         const char *next = col_text(row, 4);
-        if ((changed != NULL && spec_keys_change_program(changed))
+        if ((changed != NULL
+             && (spec_keys_changes(changed) & 1u << CHANGE_PROGRAM) != 0)
             || (package != NULL && next != NULL && strcmp(package, next) != 0)) {
             bool is_skipped =
                 !with_observed
