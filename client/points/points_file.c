@@ -3,12 +3,19 @@
  * because a pipe has no file name. */
 #include "client/points/points.h"
 
+#include <sys/resource.h>
+#include <uv.h>
+
 #include "base/json_reader.h"
 #include "base/loose_json.h"
+#include "base/minmax.h"
 #include "base/plain_text.h"
 #include "base/sys/fsx.h"
 
 #define FILE_BYTES_MAX ((size_t)256 * 1024 * 1024)
+/* The memory that importing takes, with the points that are made of the rows. */
+#define ROW_MEMORY  800
+#define CELL_MEMORY 330
 
 /* A cell that is the text of a Python dict, as pandas saves it: W&B's `config` and
  * `summary`, scikit-learn's `params`. */
@@ -54,6 +61,38 @@ static enum err_code read_text(const char *path, struct strbuf *text, struct err
     return text->toobig ? err_set(err, ERR_TOOBIG, "'%s' is too large", path) : ERR_OK;
 }
 
+/* Of the machine, the control group or `ulimit -v`; 0: unknown. */
+static uint64_t memory_limit(void)
+{
+    struct rlimit space = { .rlim_cur = RLIM_INFINITY };
+    uint64_t group = uv_get_constrained_memory();
+    (void)getrlimit(RLIMIT_AS, &space);
+    return min_u64(min_u64(uv_get_total_memory(), space.rlim_cur),
+                   group > 0 ? group : UINT64_MAX);
+}
+
+static enum err_code check_memory(struct str text, bool is_json, struct err *err)
+{
+    uint64_t rows = 0;
+    uint64_t cells = 0;
+    for (size_t i = 0; i < text.len; i++) {
+        char c = text.ptr[i];
+        rows += c == (is_json ? '{' : '\n');
+        cells += is_json ? c == ':' : c == ',' || c == ';' || c == '\t' || c == '\n';
+    }
+    uint64_t needed = rows * ROW_MEMORY + cells * CELL_MEMORY;
+    uint64_t limit = needed > FILE_BYTES_MAX ? memory_limit() : 0;
+    if (limit == 0 || needed <= limit) {
+        return ERR_OK;
+    }
+    return err_set(
+        err, ERR_TOOBIG,
+        "its %llu rows need about %llu MiB of memory, more than the limit of "
+        "%llu MiB: import the table in parts",
+        (unsigned long long)rows, (unsigned long long)(needed >> 20),
+        (unsigned long long)(limit >> 20));
+}
+
 enum err_code points_file_parse(struct str text,
                                 const struct map_str *known,
                                 const struct table_options *options,
@@ -65,6 +104,9 @@ enum err_code points_file_parse(struct str text,
                                 .options = options != NULL ? options : &detect };
     struct str trimmed = str_trim(text);
     file.is_json = trimmed.len > 0 && (trimmed.ptr[0] == '[' || trimmed.ptr[0] == '{');
+    if (check_memory(text, file.is_json, err) != ERR_OK) {
+        return ERR_TOOBIG;
+    }
     enum err_code code =
         file.is_json
             ? json_rows_read(text, &file.table, &file.unit, err)

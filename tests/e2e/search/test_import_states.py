@@ -95,5 +95,12 @@ def parameters_that_the_sweep_lacks(lab):
         equal([note.split("'")[1] for note in notes if "--related" in note], varied, table)
 
 
+def a_table_beyond_the_memory_limit(lab):
+    ask_tell(lab, write_sweep(lab, "s", X), [])
+    table = lab.write("t", "x,loss\n" + "0.5,1\n" * 1_000_000)
+    process = lab.start("import", "s", table, within=("prlimit", f"--as={1 << 30}"))
+    assert process.wait() in (1, 2) and "the limit of 1024 MiB" in process.err(), process.err()
+
+
 main(columns_of_any_name, several_columns, objectives_of_optuna,
-     parameters_that_the_sweep_lacks)
+     parameters_that_the_sweep_lacks, a_table_beyond_the_memory_limit)
