@@ -174,3 +174,9 @@ enum metric_role metric_role_of(struct str name)
            : known                               ? METRIC_ROLE_RESULT
                                                  : METRIC_ROLE_UNKNOWN;
 }
+
+bool metric_is_row_of(struct str name, struct str column)
+{
+    return name.len > column.len && str_ends(name, column)
+           && name.ptr[name.len - column.len - 1] == ' ';
+}

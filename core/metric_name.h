@@ -37,4 +37,7 @@ enum metric_role {
 };
 enum metric_role metric_role_of(struct str name);
 
+/* As "bm25 recall" is of "recall". */
+bool metric_is_row_of(struct str name, struct str column);
+
 #endif

@@ -24,6 +24,30 @@ crc_compute(const uint32_t table[16], const uint8_t *bytes, size_t len)
     return ~crc;
 }
 
+/* ---- named_rows.c ---- */
+
+struct named_cell {
+    const char *column; /* borrowed from its row_column */
+    size_t row;
+    double value;
+    char *name; /* owned: the row's label, and the column */
+};
+
+/* Of one file. Zeroed: none yet. */
+struct named_rows {
+    VEC(struct named_cell) cells;
+    bool is_curve;
+};
+
+/* For each number of a row that has no step. The label may be empty. */
+void named_rows_add(struct named_rows *rows,
+                    const struct metric_names *names,
+                    struct named_cell cell,
+                    struct str label);
+/* Once the file is complete. */
+void named_rows_emit(const struct named_rows *rows, const struct metric_sink *sink);
+void named_rows_fini(struct named_rows *rows);
+
 /* ---- metric_rows.c: turns rows of named cells, from a table or from JSON, into
  * points. Pure. */
 

@@ -82,6 +82,8 @@ struct metric_rows {
     struct fold_curves *folds; /* of several files, borrowed; or NULL */
     uint64_t fold;
     struct fold_curves *own_folds; /* of a column; or NULL */
+    struct strbuf label;           /* the row's words, such as a method's name */
+    struct named_rows named;
 };
 
 /* ---- columns --------------------------------------------------------------------- */
@@ -151,6 +153,16 @@ static bool is_decimal(struct str text)
            && ascii_is_digit(text.ptr[dot + 1]);
 }
 
+/* Dates, and words such as `epoch3` or `val`, belong to a curve. */
+static void add_to_label(struct metric_rows *rows, struct str text)
+{
+    if (metric_word_char(text) > 0 && !ascii_is_digit(text.ptr[0])
+        && !names_phase_or_step(text)) {
+        strbuf_adds(&rows->label, rows->label.len > 0 ? " " : "");
+        strbuf_add_str(&rows->label, text);
+    }
+}
+
 void metric_rows_cell(struct metric_rows *rows,
                       struct row_column *column,
                       enum cell_kind is,
@@ -175,6 +187,9 @@ void metric_rows_cell(struct metric_rows *rows,
         column->decimal |= is_decimal(text);
     } else if (is == CELL_TEXT && rows->phase == DATA_PHASE_NONE) {
         rows->phase = word_kind_phase(word_kind_of(text));
+    }
+    if (is == CELL_TEXT && !column->numbers) {
+        add_to_label(rows, text);
     }
     vec_push(&rows->cells, cell);
 }
@@ -455,6 +470,20 @@ static void remember_numbers(struct metric_rows *rows, double step)
     }
 }
 
+static void
+name_cells(struct metric_rows *rows, size_t row, const struct metric_names *names)
+{
+    for (size_t i = 0; i < rows->cells.len && !rows->stepped; i++) {
+        const struct row_cell *cell = &rows->cells.ptr[i];
+        if (cell->column->kind == COLUMN_METRIC && cell->is == CELL_NUMBER) {
+            named_rows_add(
+                &rows->named, names,
+                (struct named_cell){ cell->column->name, row, cell->value, NULL },
+                strbuf_str(&rows->label));
+        }
+    }
+}
+
 /* The row's memory, made if it is within reach. */
 static struct row_past *past_at(struct metric_rows *rows, size_t number, bool *old_out)
 {
@@ -502,6 +531,7 @@ static void read_row(struct metric_rows *rows,
             !rows->stepped || rows->fractions || rows->numbered || rows->lap > 0;
     }
     emit_points(rows, &scan, sink);
+    name_cells(rows, place.number, sink->names);
     remember_numbers(rows, told);
 }
 
@@ -512,6 +542,7 @@ void metric_rows_end(struct metric_rows *rows,
     if (rows->cells.len > 0) {
         read_row(rows, place, sink);
         rows->phase = DATA_PHASE_NONE;
+        strbuf_reset(&rows->label);
         vec_reset(&rows->cells);
     }
 }
@@ -537,6 +568,7 @@ void metric_rows_finish(struct metric_rows *rows, const struct metric_sink *sink
     if (rows->own_folds != NULL) {
         fold_curves_emit(rows->own_folds, sink);
     }
+    named_rows_emit(&rows->named, sink);
 }
 
 /* ---- creation and destruction ---- */
@@ -545,6 +577,7 @@ struct metric_rows *metric_rows_create(void)
 {
     struct metric_rows *rows = mem_alloc(sizeof *rows);
     rows->top = -1;
+    strbuf_init(&rows->label, LABEL_BYTES_MAX);
     return rows;
 }
 
@@ -571,5 +604,7 @@ void metric_rows_destroy(struct metric_rows *rows)
     vec_fini(&rows->cells);
     vec_fini(&rows->past);
     fold_curves_destroy(rows->own_folds);
+    strbuf_fini(&rows->label);
+    named_rows_fini(&rows->named);
     mem_free(rows);
 }
