@@ -35,7 +35,9 @@ struct trial_file {
     bool is_open;      /* see WRITES_OPEN_MODE */
     bool is_temporary; /* the agent will remove it, so it may be moved */
     bool is_in_cache;
-    bool existed; /* for PLACE_OUTSIDE: before the attempt first changed it */
+    bool existed;      /* for PLACE_OUTSIDE: before the attempt first changed it */
+    bool is_exclusive; /* likewise: created with O_EXCL, so it cannot replace another's
+                        */
     bool has_other_names;
     uint64_t inode, size;
     int64_t modified_ns;

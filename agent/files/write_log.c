@@ -47,6 +47,7 @@ add_record(struct trial_manifest *manifest, const char *head, const char *given)
     struct trial_file *file =
         manifest_add_file(manifest, PLACE_OUTSIDE, head + 2, given, FILE_UPDATED);
     file->existed |= head[1] == WRITES_EXISTED;
+    file->is_exclusive |= head[0] == WRITES_TEMPORARY && !file->existed;
     if (!fsx_exists(file->path)) {
         file->change = FILE_REMOVED;
     } else if (head[0] != WRITES_UPDATE) {

@@ -398,7 +398,9 @@ record(int log, int dir, const char *path, int flags, enum writes_action action)
         || below(real, "WINNOW_TMP", buffer) != NULL || follows_trial(real, buffer)) {
         return;
     }
-    head[0] = (char)(exists || (flags & O_APPEND) ? action : WRITES_TRUNCATE);
+    head[0] = (char)((flags & O_EXCL)               ? WRITES_TEMPORARY
+                     : exists || (flags & O_APPEND) ? action
+                                                    : WRITES_TRUNCATE);
     head[1] = WRITES_MISSING;
     if (exists && action != WRITES_TEMPORARY && !dates_from_sweep(&status)
         && !log_has(log, head + 1)) {

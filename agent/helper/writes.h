@@ -11,7 +11,7 @@
 
 enum writes_action {
     WRITES_TRUNCATE = 't',  /* or create */
-    WRITES_TEMPORARY = 'm', /* recorded after mkstemp has created it */
+    WRITES_TEMPORARY = 'm', /* created with O_EXCL; recorded after mkstemp */
     WRITES_UPDATE = 'u',
     WRITES_RENAME_TO = 'r',
     WRITES_RENAME_FROM = 'f',

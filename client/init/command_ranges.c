@@ -106,7 +106,7 @@ static bool is_range(struct inference *init,
 {
     bool is_text = setting->type == SETTING_TEXT || setting->type == SETTING_PATH;
     if (range->kind == RANGE_VALUE) {
-        return range->is_omitted && init->ignores_arguments;
+        return range->is_omitted && init->takes_no_assignments;
     }
     /* Hydra itself reads `a,b` as a sweep. */
     if (range->kind == RANGE_CHOICE || range->is_omitted
@@ -143,10 +143,12 @@ static bool is_range(struct inference *init,
 
 #define NAME_AND_SIGN "^\\+*(?<name>[\\w./@-]+)="
 #define NUMBER        "-?[0-9]*\\.?[0-9]+(?:e-?[0-9]+)?"
+/* A list after a colon is usually one value, as in cuda:0,1. */
+#define KEY_AND_COLON "(?:[^\\s{}]*=)?[A-Za-z][\\w.-]*:(?=" NUMBER "\\.\\.|choice\\()"
 /* After a key or a short option, and before a unit or other keys. Braces mark the
  * program's own ranges, as in shard-{0..9}.tar. */
 #define EMBEDDED_RANGE                                                                 \
-    "^(?:[^\\s{}]*=|-[A-Za-z]+)??"                                                     \
+    "^(?:[^\\s{}]*=|-[A-Za-z]+|" KEY_AND_COLON ")??"                                   \
     "(?<range>" NUMBER "(?:\\.{2,3}" NUMBER "|(?:," NUMBER ")+$)|choice\\(.*\\))"      \
     "[A-Za-z]{0,3}(?:[,:][A-Za-z][^\\s{}]*)?$"
 
@@ -181,7 +183,7 @@ static bool read_word(struct inference *init,
     bool is_named = find(NAME_AND_SIGN, range->head, &match);
     range->is_embedded = match.end < range->head.len || range->tail[0] != '\0';
     if (range->is_embedded) {
-        is_named = find("(?<name>[\\w.-]+)=?$", range->head, &match);
+        is_named = find("(?<name>[\\w.-]+)[=:]?$", range->head, &match);
     }
     range->kind = parsed.kind;
     range->text = draft_keep(&init->draft, "%.*s", STR_ARG(text));
@@ -244,9 +246,34 @@ void command_ranges_find(struct inference *init, bool has_entry_point)
     rewrite(init);
 }
 
+/* Whether NAME=VALUE can only mean a constant or a config key: the program ignores it,
+ * or has a parser that would refuse it. */
+static bool takes_no_assignments(const struct inference *init)
+{
+    struct str source = strbuf_str(&init->source);
+    return init->ignores_arguments
+           || (json_flag(init->facts, "has_live_parser") && !init->is_hydra
+               && init->usage.words_len == 0 && str_contains(source, ".parse_args()")
+               && !finds(
+                   "parse_known_args|\\bargv\\b|REMAINDER|add_argument\\( *+(?![\"']-)",
+                   source));
+}
+
+bool command_ranges_lack_setting(const struct inference *init)
+{
+    for (size_t i = 0; i < init->ranges.list.len; i++) {
+        const struct command_range *range = &init->ranges.list.ptr[i];
+        if (range->is_omitted && find_named(&init->settings, range->name) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void command_ranges_sort(struct inference *init)
 {
     struct settings *settings = &init->settings;
+    init->takes_no_assignments = takes_no_assignments(init);
     size_t kept = 0;
     for (size_t i = 0; i < init->ranges.list.len; i++) {
         struct command_range range = init->ranges.list.ptr[i];
@@ -260,9 +287,10 @@ void command_ranges_sort(struct inference *init)
         const struct setting *before =
             settings_resolve(settings, str_from(init->line.words[range.index - 1]));
         const struct setting *named = find_named(settings, range.name);
-        range.is_omitted =
-            range.is_assignment && (before == NULL || before->form == FORM_SWITCH)
-            && (init->ignores_arguments || (named != NULL && setting_is_option(named)));
+        range.is_omitted = range.is_assignment
+                           && (before == NULL || before->form == FORM_SWITCH)
+                           && (init->takes_no_assignments
+                               || (named != NULL && setting_is_option(named)));
         /* A switch takes no value: it is passed or left out. */
         range.is_omitted |= setting != NULL && setting->form == FORM_SWITCH
                             && finds("(?i)^(choice\\()?(true,false|false,true)\\)?$",
@@ -443,7 +471,7 @@ static void assign_fixed_value(struct inference *init,
                  draft_keep(&init->draft,
                             DRAFT_CHECK
                             "%s has no effect: it matches no single setting, and the "
-                            "program does not read its command line.",
+                            "program does not read it from its command line.",
                             range->word));
     }
     setting->assigned = range->text;

@@ -110,7 +110,8 @@ void constants_read(struct inference *init)
     bool is_local_module = init->facts != NULL && program->len > 2
                            && strcmp(program->words[program->len - 2], "-m") == 0;
     if (!(script_is_file(file_of(init)) || is_local_module)
-        || (has_hyperparameters(init) && !constants_are_options(init))) {
+        || (has_hyperparameters(init) && !constants_are_options(init)
+            && !command_ranges_lack_setting(init))) {
         return;
     }
     if (list_constants(init, &result, &err) != ERR_OK) {

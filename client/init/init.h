@@ -501,6 +501,7 @@ struct inferred_objective {
     bool max;          /* greater is better */
     bool goal_known;   /* from something other than the metric's name */
     bool sure;         /* a validation or test metric, or the only one */
+    bool is_contested; /* the trial showed another that may as well be the result */
     char pattern[320]; /* that reads it from the output; "": none is needed */
     char others[256];  /* other metrics, separated by ", " */
 };

@@ -140,6 +140,7 @@ struct inference {
     struct draft draft;
     const char *plausible_guess; /* the one of its comments that stops no sweep */
     bool ignores_arguments;      /* the source does not read the command line */
+    bool takes_no_assignments;   /* … or at least no NAME=VALUE in it */
     bool is_lightning_unstarted; /* a LightningCLI that failed; only its files are known
                                   */
     bool checks_sweep; /* the command is that of a sweep file, and nothing is drafted */
@@ -165,6 +166,8 @@ void command_ranges_find(struct inference *init, bool has_entry_point);
 void command_ranges_sort(struct inference *init);
 /* Whether one of them has the setting's name, or the last part of that. */
 bool command_ranges_name(const struct inference *init, const struct setting *setting);
+/* Whether a NAME=RANGE that cannot be passed on matches none of the settings so far. */
+bool command_ranges_lack_setting(const struct inference *init);
 /* Once all settings are known, sets their `range`. */
 enum err_code command_ranges_assign(struct inference *init, struct err *err) MUST_USE;
 

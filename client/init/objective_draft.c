@@ -226,8 +226,10 @@ static void note_guess(struct inference *init, bool is_metric_open)
     (void)metric_is_max(str_from(init->objective.metric), &known);
     /* The run time may only be all that we could read. */
     bool is_last_resort = is_metric_open && metric_is_duration(str_from(draft->metric));
-    init->plausible_guess =
-        (known || result->is_goal_known) && !is_last_resort ? text : NULL;
+    init->plausible_guess = (known || result->is_goal_known) && !is_last_resort
+                                    && !init->objective.is_contested
+                                ? text
+                                : NULL;
 }
 
 void objective_draft(struct inference *init)

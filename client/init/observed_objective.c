@@ -3,22 +3,29 @@
  * `init --try` reported. */
 #include "client/init/internal.h"
 
+#include <math.h>
+
 #include "base/json_reader.h"
 #include "core/metric_name.h"
 
-/* How likely a metric is the objective. Above SCORE_NAMED, each role adds two, and the
- * guess from the source adds one. */
+/* How likely a metric is the objective. Above SCORE_NAMED, each role adds a step, and
+ * the guess from the source adds one. */
 enum {
     SCORE_NONE,
     SCORE_UNKNOWN_NAME,
     SCORE_AMONG_SETTINGS, /* a metric's name in a file such as params.txt */
     SCORE_HELD_OUT,       /* with an unknown name */
     SCORE_NAMED,
+    ROLE_STEP = 4,
+    /* With an unknown name, such as `Test` and `Val`. */
+    SCORE_TEST_CURVE = SCORE_NAMED + ROLE_STEP * METRIC_ROLE_LOSS + 2,
+    SCORE_VALIDATION_CURVE,
     SCORE_TENSORBOARD =
-        SCORE_NAMED + 2 * METRIC_ROLE_RESULT, /* its names are not known */
-    SCORE_TESTED = SCORE_NAMED + 2 * METRIC_ROLE_TEST,
+        SCORE_NAMED + ROLE_STEP * METRIC_ROLE_RESULT, /* its names are not known */
+    SCORE_TESTED = SCORE_NAMED + ROLE_STEP * METRIC_ROLE_TEST,
+    SCORE_VALIDATED = SCORE_NAMED + ROLE_STEP * METRIC_ROLE_VALIDATION,
     /* Printed once after several fits. It adds one unless it is of the test data. */
-    SCORE_SUMMARY = SCORE_NAMED + 2 * (METRIC_ROLE_OBJECTIVE + 1),
+    SCORE_SUMMARY = SCORE_NAMED + ROLE_STEP * (METRIC_ROLE_OBJECTIVE + 1),
     SCORE_STATED = 100
 };
 
@@ -69,7 +76,7 @@ static int score_name(const struct inference *init, const char *name, struct str
     }
     (void)metric_is_max(str_from(name), &known);
     if (guessed || (known && role != METRIC_ROLE_AUXILIARY)) {
-        return SCORE_NAMED + 2 * (int)role + guessed;
+        return SCORE_NAMED + ROLE_STEP * (int)role + guessed;
     }
     return role == METRIC_ROLE_AUXILIARY ? SCORE_NONE
            : role >= METRIC_ROLE_TEST    ? SCORE_HELD_OUT
@@ -91,6 +98,57 @@ static const struct setting *find_setting(const struct inference *init,
 static bool never_changes(const json_t *metric)
 {
     return json_equal(json_object_get(metric, "min"), json_object_get(metric, "max"));
+}
+
+static bool is_curve(const json_t *metric)
+{
+    return json_int(metric, "count") > 2;
+}
+
+static bool is_constant(const json_t *metric)
+{
+    return is_curve(metric) && never_changes(metric);
+}
+
+static bool is_whole(const json_t *metric)
+{
+    return json_num(metric, "value") == floor(json_num(metric, "value"));
+}
+
+static struct str name_of(const json_t *metric)
+{
+    return str_from(json_text(metric, "key"));
+}
+
+/* Such as `kl_loss`: its name does not show on which data it is measured. */
+static bool is_loss_term(const json_t *metric)
+{
+    return is_curve(metric) && metric_role_of(name_of(metric)) == METRIC_ROLE_RESULT
+           && finds("(?i)loss$", name_of(metric));
+}
+
+static bool is_part_of_loss(const json_t *metrics, const json_t *metric)
+{
+    for (size_t i = 0; is_loss_term(metric) && i < json_array_size(metrics); i++) {
+        const json_t *other = json_array_get(metrics, i);
+        if (metric_role_of(name_of(other)) == METRIC_ROLE_LOSS
+            && json_int(other, "count") == json_int(metric, "count")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Its values are those of different methods, which are also metrics of their own. */
+static bool has_named_rows(const json_t *metrics, const json_t *column)
+{
+    json_int_t rows = 0;
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *row = json_array_get(metrics, i);
+        rows += json_int(row, "count") == 1
+                && metric_is_row_of(name_of(row), name_of(column));
+    }
+    return rows > 1 && rows == json_int(column, "count");
 }
 
 static bool repeats_setting(const struct inference *init, const json_t *metric)
@@ -131,10 +189,31 @@ static bool counts_up(const json_t *metric)
            && last == first + (double)(count - 1);
 }
 
-static int score_metric(const struct inference *init, const json_t *metric)
+/* Corrects the score of its name by the values that the trial showed. */
+static int score_values(const json_t *metrics, const json_t *metric, int score)
+{
+    bool known = false;
+    if (score == SCORE_HELD_OUT && is_curve(metric) && !never_changes(metric)
+        && !is_whole(metric)) {
+        return metric_role_of(name_of(metric)) == METRIC_ROLE_TEST
+                   ? SCORE_TEST_CURVE
+                   : SCORE_VALIDATION_CURVE;
+    }
+    /* An accuracy may stay at chance with the trial's settings. */
+    bool is_idle = is_constant(metric) && !metric_is_max(name_of(metric), &known);
+    if (score >= SCORE_NAMED && score < SCORE_TESTED
+        && (is_idle || is_part_of_loss(metrics, metric))) {
+        return SCORE_UNKNOWN_NAME;
+    }
+    return score < SCORE_STATED && has_named_rows(metrics, metric) ? SCORE_NONE : score;
+}
+
+static int
+score_metric(const struct inference *init, const json_t *metrics, const json_t *metric)
 {
     const char *name = json_text(metric, "key");
-    int score = score_name(init, name, str_from(json_text(metric, "line")));
+    int score = score_values(
+        metrics, metric, score_name(init, name, str_from(json_text(metric, "line"))));
     bool is_guess = strcmp(name, init->objective.metric) == 0;
     if (score < SCORE_STATED && counts_up(metric)) {
         return SCORE_NONE;
@@ -160,7 +239,7 @@ static struct reported find_reported(const struct inference *init, const json_t 
     struct reported found = { .metrics = json_object_get(report, "metrics") };
     for (size_t i = 0; i < json_array_size(found.metrics); i++) {
         const json_t *metric = json_array_get(found.metrics, i);
-        int score = score_metric(init, metric);
+        int score = score_metric(init, found.metrics, metric);
         if (score > found.score
             || (score > SCORE_NONE && score == found.score
                 && json_int(metric, "count") > json_int(found.best, "count"))) {
@@ -177,13 +256,67 @@ static bool has_rival(const struct inference *init, struct reported found)
 {
     for (size_t i = 0; i < json_array_size(found.metrics); i++) {
         const json_t *metric = json_array_get(found.metrics, i);
-        int score = score_metric(init, metric);
+        int score = score_metric(init, found.metrics, metric);
+        bool is_held_out = score == SCORE_HELD_OUT || score == SCORE_VALIDATION_CURVE;
         bool competes =
-            found.score >= SCORE_SUMMARY ? score >= SCORE_SUMMARY
-            : found.score >= SCORE_TESTED
-                ? score == SCORE_HELD_OUT
+            found.score >= SCORE_SUMMARY  ? score >= SCORE_SUMMARY
+            : found.score >= SCORE_TESTED ? is_held_out || score == SCORE_TEST_CURVE
+            : found.score == SCORE_VALIDATION_CURVE
+                ? is_held_out
                 : score > SCORE_NONE && !is_training(json_text(metric, "key"));
         if (competes && metric != found.best) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether it is printed for the last time after the other metric. */
+static bool is_printed_after(const struct inference *init,
+                             const json_t *metric,
+                             const json_t *other)
+{
+    struct str rest =
+        str_from(json_text(json_array_get(init->input.reports, 0), "last_lines"));
+    for (size_t at = 0; (at = str_find(rest, name_of(other))) < rest.len;) {
+        rest = str_sub(rest, at, SIZE_MAX);
+        rest = str_sub(rest, str_chr(rest, '\n'), SIZE_MAX);
+    }
+    return str_find(rest, name_of(metric)) < rest.len;
+}
+
+/* Whether it may be the result, and `training` only the means to it. */
+static bool may_be_result(const struct inference *init,
+                          const json_t *metric,
+                          int score,
+                          const json_t *training)
+{
+    if (score == SCORE_NONE || is_training(json_text(metric, "key")) || is_whole(metric)
+        || is_constant(metric) || metric_is_speed(name_of(metric))
+        || json_num(metric, "value") == json_num(training, "value")) {
+        return false;
+    }
+    return score >= SCORE_HELD_OUT || is_loss_term(metric)
+           || json_str(metric, "trend") != NULL
+           || is_printed_after(init, metric, training);
+}
+
+/* Whether the trial showed a rival that the evidence does not rule out. A sweep must
+ * then not start on a guess. */
+static bool is_contested(const struct inference *init, struct reported found)
+{
+    bool trains =
+        found.score < SCORE_TESTED
+        && (is_training(json_text(found.best, "key")) || is_loss_term(found.best));
+    for (size_t i = 0; i < json_array_size(found.metrics); i++) {
+        const json_t *metric = json_array_get(found.metrics, i);
+        int score = score_metric(init, found.metrics, metric);
+        bool is_its_column = metric_is_row_of(name_of(found.best), name_of(metric))
+                             && has_named_rows(found.metrics, metric);
+        if (metric != found.best && found.score < SCORE_STATED
+            && (is_its_column
+                || (score == SCORE_VALIDATION_CURVE && found.score < SCORE_VALIDATED)
+                || (trains && may_be_result(init, metric, score, found.best)))) {
             return true;
         }
     }
@@ -220,7 +353,9 @@ static struct unread find_bare_number(struct inference *init, const json_t *repo
 static int
 score_in_file(const struct inference *init, const json_t *file, const char *name)
 {
-    int score = score_name(init, name, STR_LIT(""));
+    int score = metric_is_row_of(str_from(init->input.metric), str_from(name))
+                    ? SCORE_STATED
+                    : score_name(init, name, STR_LIT(""));
     if (!json_flag(file, "has_settings") || score == SCORE_STATED) {
         return score;
     }
@@ -284,7 +419,8 @@ static void list_metrics(struct inference *init, struct reported found)
     for (int score = found.score; score > SCORE_NONE; score--) {
         for (size_t i = 0; i < json_array_size(found.metrics); i++) {
             const json_t *metric = json_array_get(found.metrics, i);
-            if (metric != found.best && score_metric(init, metric) == score) {
+            if (metric != found.best
+                && score_metric(init, found.metrics, metric) == score) {
                 list_metric(listed, metric);
             }
         }
@@ -311,12 +447,13 @@ static void use_metric(struct inference *init, struct reported found)
     const char *trend = json_str(found.best, "trend");
     objective_rename(objective, name.ptr);
     /* A column that never changes may only repeat a setting, such as a tolerance. */
-    bool is_constant = never_changes(found.best) && json_int(found.best, "count") > 2;
-    bool is_result =
-        found.score >= SCORE_TESTED || (!is_constant && !is_training(name.ptr));
+    bool is_result = found.score >= SCORE_TESTED
+                     || (!is_constant(found.best) && !is_training(name.ptr));
     bool is_one_fold = json_int(found.best, "fits") > 1 && found.score < SCORE_SUMMARY;
+    objective->is_contested = is_contested(init, found);
     objective->sure = found.score == SCORE_STATED
-                      || (is_result && !is_one_fold && !has_rival(init, found));
+                      || (is_result && !is_one_fold && !objective->is_contested
+                          && !has_rival(init, found));
     if (init->input.metric == NULL && metric_role_of(name) == METRIC_ROLE_TEST) {
         json_pushf(init->result->notes,
                    "%s is a test metric, so tuning makes it optimistic. If there is a "

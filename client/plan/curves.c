@@ -39,6 +39,21 @@ static size_t find_best(const struct printed_curve *curve, bool max)
     return best;
 }
 
+/* The first value is one too. */
+static json_int_t count_improvements(const struct printed_curve *curve, bool max)
+{
+    const struct printed_point *points = curve->points.ptr;
+    json_int_t count = 1;
+    for (size_t i = 1, best = 0; i < curve->points.len; i++) {
+        if (max ? points[i].value > points[best].value
+                : points[i].value < points[best].value) {
+            best = i;
+            count++;
+        }
+    }
+    return count;
+}
+
 /* The end of the last occurrence; 0 if there is none. */
 static size_t find_last_end(struct str output, struct str text)
 {
@@ -81,8 +96,12 @@ static bool keeps_best(const struct printed_curve *curve,
     json_object_foreach(saves, file, save)
     {
         size_t end = find_last_end(output, str_from(json_text(save, "after")));
-        if (end >= from && end < points[best + 1].end
-            && (size_t)json_int(save, "count") < len) {
+        json_int_t count = json_int(save, "count");
+        /* The last step's model may be saved before that step is printed. */
+        bool may_be_last = best + 2 == len && end >= points[best].end
+                           && (count == 1 || count != count_improvements(curve, max));
+        if (end >= from && end < points[best + 1].end && (size_t)count < len
+            && !may_be_last) {
             return true;
         }
     }

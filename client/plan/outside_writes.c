@@ -83,6 +83,25 @@ static void remove_new_file(const struct outside_writes *writes, const char *rea
     }
 }
 
+/* Only mkdtemp makes a new directory private when the umask does not. */
+static bool is_in_temporary_directory(const struct outside_writes *writes,
+                                      const struct trial_file *file)
+{
+    AUTO_FREE char *path = mem_strdup(file->path);
+    struct stat status;
+    bool is_public = stat(path, &status) == 0 && (status.st_mode & S_IRWXG) != 0;
+    while (is_public && text_base_name(path) > path + 1) {
+        path[text_base_name(path) - path - 1] = '\0';
+        if (!is_new(path, writes->since) || stat(path, &status) != 0) {
+            return false;
+        }
+        if ((status.st_mode & S_IRWXG) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void add_write(const struct outside_writes *writes,
                       const struct trial_file *file)
 {
@@ -104,7 +123,9 @@ static void add_write(const struct outside_writes *writes,
     }
     if (!add_linked(writes, file->name, parent)
         && !add_linked(writes, file->name, file->path)) {
-        add(writes, "shared", file->path);
+        if (!file->is_exclusive && !is_in_temporary_directory(writes, file)) {
+            add(writes, "shared", file->path);
+        }
     } else if (file->change == FILE_CREATED && is_new(file->path, writes->since)) {
         remove_new_file(writes, file->path);
     }
