@@ -192,9 +192,9 @@ def the_question(lab: Any) -> None:
     change(lab, "search:", "run: {parallel: 3}\nsearch:")
     assert "leaves nothing to run" in on_terminal(lab, "\n")
     equal(ran(lab), "1234")
-    change(lab, "3, 4]", "4]")
+    change(lab, "search:", "stop: {pruner: median}\nsearch:")
     assert "leaves nothing to run" in on_terminal(lab, "\n")
-    equal(ran(lab), "1122344")
+    equal(ran(lab), "11223344")
 
 
 def a_script_never_waits(lab: Any) -> None:
