@@ -34,6 +34,7 @@ HOMES = {
     "b2170098": ("stores/valid/v7-cut.db", about_sweep("cut")),
     "adf0e44d": ("releases/adf0e44d.db", about_sweep("grid") + ABOUT_MODELS),
     "f5008f42": ("releases/f5008f42.db", about_sweep("grid") + ABOUT_MODELS),
+    "0.7.0": ("releases/0.7.0.db", about_sweep("grid") + ABOUT_MODELS),
 }
 
 
