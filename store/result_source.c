@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "core/spec/results.h"
 #include "core/spec/sweep_spec.h"
 
 /* Columns of SQL_RESULT_SOURCE. */
