@@ -16,10 +16,11 @@ static const char *const low_words[] = { "err",     "nll",   "ppl",      "perple
                                          "aic",     "bic",   "rmsle",    "msle",
                                          "bouldin", "rse",   "rae",      NULL };
 static const char *const high_words[] = {
-    "acc",    "accuracy", "auc",  "auroc",     "auprc",    "f1",     "precision",
-    "recall", "r2",       "r^2",  "r-squared", "rsquared", "reward", "return",
-    "bleu",   "rouge",    "map",  "iou",       "miou",     "dice",   "psnr",
-    "ssim",   "kappa",    "ndcg", "mrr",       "top1",     "top-1",  NULL
+    "acc",       "accuracy", "auc",   "auroc", "auprc",     "f1",
+    "precision", "recall",   "r2",    "r^2",   "r-squared", "rsquared",
+    "reward",    "return",   "bleu",  "rouge", "map",       "iou",
+    "miou",      "dice",     "psnr",  "ssim",  "kappa",     "ndcg",
+    "mrr",       "top1",     "top-1", "ap",    "roc",       NULL
 };
 /* These make a different quantity of any metric, as in "std_test_score". */
 static const char *const derived_words[] = {

@@ -159,10 +159,11 @@ static void write_sources(struct inference *init)
 static bool source_keeps_best(struct str source)
 {
     return finds(SAVES_IF_BETTER, source)
-           || contains_any(source,
-                           "restore_best_weights=True|load_best_model_at_end=True|"
-                           "save_best_only=True|early_stopping_rounds=|"
-                           ".early_stopping(|load_state_dict(best");
+           || finds("(?:restore_best_weights|load_best_model_at_end|save_best_only)"
+                    "[\"']? *[=:] *True",
+                    source)
+           || contains_any(
+               source, "early_stopping_rounds=|.early_stopping(|load_state_dict(best");
 }
 
 /* A program that keeps its best epoch ends with worse ones by design, and the return of

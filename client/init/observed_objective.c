@@ -127,12 +127,27 @@ static bool is_loss_term(const json_t *metric)
            && finds("(?i)loss$", name_of(metric));
 }
 
+static bool is_whole_loss(const json_t *metric)
+{
+    return finds(
+        "(?i)^(?:(?:(?:val|eval|dev|test)[a-z]*|total)[\\W_]*)*loss(?:[\\W_]total)?$",
+        name_of(metric));
+}
+
+/* Such as `kl_loss` beside `loss`, or `val_kl_loss` beside `val_total_loss`. */
 static bool is_part_of_loss(const json_t *metrics, const json_t *metric)
 {
-    for (size_t i = 0; is_loss_term(metric) && i < json_array_size(metrics); i++) {
-        const json_t *other = json_array_get(metrics, i);
-        if (metric_role_of(name_of(other)) == METRIC_ROLE_LOSS
-            && json_int(other, "count") == json_int(metric, "count")) {
+    enum metric_role role = metric_role_of(name_of(metric));
+    if (!is_curve(metric) || role < METRIC_ROLE_RESULT || is_whole_loss(metric)
+        || !finds("(?i)loss$", name_of(metric))) {
+        return false;
+    }
+    for (size_t i = 0; i < json_array_size(metrics); i++) {
+        const json_t *whole = json_array_get(metrics, i);
+        enum metric_role its = metric_role_of(name_of(whole));
+        if ((its == METRIC_ROLE_LOSS ? METRIC_ROLE_RESULT : its) == role
+            && is_whole_loss(whole)
+            && json_int(whole, "count") == json_int(metric, "count")) {
             return true;
         }
     }
@@ -201,8 +216,9 @@ static int score_values(const json_t *metrics, const json_t *metric, int score)
     }
     /* An accuracy may stay at chance with the trial's settings. */
     bool is_idle = is_constant(metric) && !metric_is_max(name_of(metric), &known);
-    if (score >= SCORE_NAMED && score < SCORE_TESTED
-        && (is_idle || is_part_of_loss(metrics, metric))) {
+    if (score >= SCORE_NAMED && score < SCORE_STATED
+        && ((is_idle && score < SCORE_TESTED) || json_flag(metric, "before_training")
+            || is_part_of_loss(metrics, metric))) {
         return SCORE_UNKNOWN_NAME;
     }
     return score < SCORE_STATED && has_named_rows(metrics, metric) ? SCORE_NONE : score;
@@ -464,6 +480,12 @@ static void use_metric(struct inference *init, struct reported found)
         && !training_disagrees(found.metrics, trend)) {
         objective->max = strcmp(trend, "rises") == 0;
         objective->goal_known = true;
+    }
+    bool is_named = false;
+    (void)metric_is_max(name, &is_named);
+    if (!is_named && !objective->goal_known && is_curve(found.best)) { /* a proposal */
+        objective->max = 2 * json_num(found.best, "value")
+                         > json_num(found.best, "min") + json_num(found.best, "max");
     }
     if (objective->origin == ORIGIN_UNKNOWN) {
         objective->origin = ORIGIN_OUTPUT;

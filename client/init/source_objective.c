@@ -315,6 +315,20 @@ static void scan_source(struct scan *scan)
     }
 }
 
+/* The Trainer's argument, as a keyword or in a dict. */
+static void use_metric_for_best_model(struct str source, struct inferred_objective *out)
+{
+    struct pattern_match match;
+    if (out->sure
+        && find("\\bmetric_for_best_model[\"']? *[=:] "
+                "*[\"'](?:eval_)?(?<name>[\\w@/-]+)[\"']",
+                source, &match)) {
+        (void)snprintf(out->metric, sizeof out->metric, "eval_%.*s",
+                       STR_ARG(match.groups[0]));
+        out->max = metric_is_max(match.groups[0], &out->goal_known);
+    }
+}
+
 /* Some frameworks print metrics without a call in the source. */
 static bool find_framework(struct str source, struct inferred_objective *out)
 {
@@ -335,6 +349,7 @@ static bool find_framework(struct str source, struct inferred_objective *out)
                         || str_contains(source, table[i].held_out[1]);
             (void)snprintf(out->metric, sizeof out->metric, "%s",
                            out->sure ? table[i].metric : "loss");
+            use_metric_for_best_model(source, out);
             return true;
         }
     }

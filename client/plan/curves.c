@@ -159,6 +159,7 @@ void curves_describe(const struct sweep_spec *spec,
     AUTO_FREE size_t *once_at =
         mem_alloc_array(json_array_size(metrics) + 1, sizeof *once_at);
     size_t fits_end = SIZE_MAX;
+    size_t curves_start[METRIC_ROLE_OBJECTIVE + 1] = { 0 }; /* of the last to start */
     bool kept = false;
     for (size_t i = 0; i < json_array_size(metrics); i++) {
         json_t *metric = json_array_get(metrics, i);
@@ -176,6 +177,9 @@ void curves_describe(const struct sweep_spec *spec,
         } else if (curve.points.len == 1) {
             once_at[i] = last_of(&curve).end;
         } else if (fits == 1) {
+            size_t start = curve.points.ptr[0].end;
+            curves_start[role] =
+                start > curves_start[role] ? start : curves_start[role];
             kept |= keeps_best(&curve, metric_is_max(name, &known), output, saves);
         } else {
             json_put_i64(metric, "fits", (int64_t)fits);
@@ -185,10 +189,14 @@ void curves_describe(const struct sweep_spec *spec,
         }
     }
     for (size_t i = 0; i < json_array_size(metrics); i++) {
+        json_t *metric = json_array_get(metrics, i);
+        enum metric_role role = metric_role_of(str_from(json_text(metric, "key")));
         if (once_at[i] > fits_end) {
-            json_put_bool(json_array_get(metrics, i), "summary", true);
+            json_put_bool(metric, "summary", true);
+        } else if (once_at[i] > 0 && once_at[i] < curves_start[role]) {
+            json_put_bool(metric, "before_training", true);
         } else if (kept && once_at[i] == 0) {
-            json_put_bool(json_array_get(metrics, i), "keeps_best", true);
+            json_put_bool(metric, "keeps_best", true);
         }
     }
 }

@@ -34,9 +34,30 @@ def the_values_decide(lab):
             ("loss: {lr + 1 / i}, logits_loss: {lr + 1 / i}, aux_loss: 0.0", "loss, goal: min"),
             ("ce_loss: {lr + 1 / i}, aux_loss: 0.0", "ce_loss, goal: min"),
             ("loss: {lr + 1 / i}, mfu: {0.4 + i % 2 / 100}", "loss, goal: min"),
-            ("Loss: {1 / i}, Train: {i / 9}, Val: {i / 10 - lr}, Test: {i / 11}", "Val, goal: max")):
+            ("Loss: {1 / i}, Train: {i / 9}, Val: {i / 10 - lr}, Test: {i / 11}",
+             "Val, goal: max")):
         said = run(lab, epochs(line)).err
         assert f"metric: {expected}" in objective(lab) and "--metric Test" not in said, said
+
+
+def the_untrained_model_and_terms_of_a_loss_lose(lab):
+    run(lab, "print(f'Init total val loss: {lr}')\n" + epochs(
+        "val_a_loss = {1 / i}, val_b_loss = {lr}, val_total_loss = {lr + 1 / i}"))
+    assert "metric: val_total_loss," in objective(lab), objective(lab)
+
+
+def the_trainer_names_its_metric_in_a_dict(lab):
+    run(lab, """ARGS = {"eval_strategy": "epoch", "load_best_model_at_end": True,
+        "metric_for_best_model": "f1"}
+def train(): Trainer(args=TrainingArguments(**ARGS)).train()
+for i in range(1, 4):
+    print({"eval_accuracy": lr, "eval_loss": 1 / i, "eval_f1": i / 4, "epoch": i})""")
+    assert "metric: eval_f1, goal: max, read: best" in objective(lab), objective(lab)
+
+
+def the_proposed_goal_follows_the_curve(lab):
+    run(lab, "for x in 0.5, 0.9, 0.8: print(f'loss: {1 - x + lr}, test: {x}')", status=1)
+    assert "metric: test, goal: max" in objective(lab), objective(lab)
 
 
 def a_possible_result_stops_the_run(lab):
@@ -48,7 +69,8 @@ def a_possible_result_stops_the_run(lab):
 
 
 def the_last_model_is_no_best_epoch(lab):
-    for before, after, read in (("if i == 3: save()", "", "last"), ("", "if i < 3: save()", "best")):
+    for before, after, read in (("if i == 3: save()", "", "last"),
+                                ("", "if i < 3: save()", "best")):
         run(lab, f"""def save(): open('model.pt', 'wb').close()
 for i, loss in enumerate([0.6, 0.4, 0.58], 1):
     {before}
@@ -97,4 +119,6 @@ print("val_loss:", DROPOUT + float(given["rate"]) + lr)"""
 
 
 main(the_values_decide, a_possible_result_stops_the_run, the_last_model_is_no_best_epoch,
-     rows_of_methods, temporary_files, ranges_reach_constants_and_keys)
+     rows_of_methods, temporary_files, ranges_reach_constants_and_keys,
+     the_untrained_model_and_terms_of_a_loss_lose, the_trainer_names_its_metric_in_a_dict,
+     the_proposed_goal_follows_the_curve)
