@@ -122,4 +122,4 @@ def test_files_of_a_real_agent_arrive(lab):
 
 
 main(test_agents_prove_the_content, test_an_agent_that_was_given_up_keeps_its_file,
-         test_files_of_a_real_agent_arrive)
+     test_files_of_a_real_agent_arrive)
