@@ -150,6 +150,27 @@ read_curve(const struct sweep_spec *spec, struct str output, json_t *metric)
     return curve;
 }
 
+/* What the curves show together. Positions are in the output. */
+struct training {
+    size_t starts[METRIC_ROLE_OBJECTIVE + 1]; /* of each role's last curve to start */
+    size_t fits_end;
+    bool keeps_best;
+};
+
+/* `once_at` is 0 unless the metric has one value. */
+static void
+mark_position(json_t *metric, size_t once_at, const struct training *training)
+{
+    enum metric_role role = metric_role_of(str_from(json_text(metric, "key")));
+    if (once_at > training->fits_end) {
+        json_put_bool(metric, "summary", true);
+    } else if (once_at > 0 && once_at < training->starts[role]) {
+        json_put_bool(metric, "before_training", true);
+    } else if (once_at == 0 && training->keeps_best) {
+        json_put_bool(metric, "keeps_best", true);
+    }
+}
+
 void curves_describe(const struct sweep_spec *spec,
                      struct str output,
                      json_t *saves,
@@ -158,9 +179,7 @@ void curves_describe(const struct sweep_spec *spec,
     /* Where each result with one value is printed; SIZE_MAX if it is only logged. */
     AUTO_FREE size_t *once_at =
         mem_alloc_array(json_array_size(metrics) + 1, sizeof *once_at);
-    size_t fits_end = SIZE_MAX;
-    size_t curves_start[METRIC_ROLE_OBJECTIVE + 1] = { 0 }; /* of the last to start */
-    bool kept = false;
+    struct training training = { .fits_end = SIZE_MAX };
     for (size_t i = 0; i < json_array_size(metrics); i++) {
         json_t *metric = json_array_get(metrics, i);
         struct str name = str_from(json_text(metric, "key"));
@@ -178,25 +197,18 @@ void curves_describe(const struct sweep_spec *spec,
             once_at[i] = last_of(&curve).end;
         } else if (fits == 1) {
             size_t start = curve.points.ptr[0].end;
-            curves_start[role] =
-                start > curves_start[role] ? start : curves_start[role];
-            kept |= keeps_best(&curve, metric_is_max(name, &known), output, saves);
+            training.starts[role] =
+                start > training.starts[role] ? start : training.starts[role];
+            training.keeps_best |=
+                keeps_best(&curve, metric_is_max(name, &known), output, saves);
         } else {
             json_put_i64(metric, "fits", (int64_t)fits);
             /* The steps of a training loss may be the batches of each epoch. */
             size_t end = role > METRIC_ROLE_LOSS ? last_of(&curve).end : SIZE_MAX;
-            fits_end = end < fits_end ? end : fits_end;
+            training.fits_end = end < training.fits_end ? end : training.fits_end;
         }
     }
     for (size_t i = 0; i < json_array_size(metrics); i++) {
-        json_t *metric = json_array_get(metrics, i);
-        enum metric_role role = metric_role_of(str_from(json_text(metric, "key")));
-        if (once_at[i] > fits_end) {
-            json_put_bool(metric, "summary", true);
-        } else if (once_at[i] > 0 && once_at[i] < curves_start[role]) {
-            json_put_bool(metric, "before_training", true);
-        } else if (kept && once_at[i] == 0) {
-            json_put_bool(metric, "keeps_best", true);
-        }
+        mark_position(json_array_get(metrics, i), once_at[i], &training);
     }
 }
