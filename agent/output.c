@@ -320,12 +320,9 @@ void trial_record_points(struct trial *trial,
         trial_gpus_note_progress(trial);
     }
     vec_reserve(&kept.items, len);
+    trial->duplicates.keeps_both = trial->sweep->spec->rules < 5;
     for (size_t i = 0; i < len; i++) {
-        if (trial->sweep->spec->rules >= 5) {
-            duplicates_add(&trial->duplicates, source, &points[i], &kept);
-        } else {
-            vec_push(&kept.items, points[i]);
-        }
+        duplicates_add(&trial->duplicates, source, &points[i], &kept);
     }
     feed_points(trial, &kept, source == POINT_LOGGED && len > 0);
 }

@@ -3,6 +3,8 @@
  * has more digits, and the logged step unless that would repeat one. */
 #include "metrics/metrics.h"
 
+#include "core/reduce.h"
+
 #include <math.h>
 
 /* How far one source may be ahead. MLflow's autologging sends fast epochs in batches.
@@ -14,8 +16,10 @@ struct paired_curve {
     enum point_source leader;
     VEC(double) unpaired; /* the leader's values, oldest first */
     size_t pairs;
-    int64_t last_step; /* that was recorded */
-    bool differs;      /* the sources report different things */
+    struct report_point last; /* that was recorded */
+    int64_t logged_ms;        /* the time of the last logged point */
+    bool is_asynchronous;     /* logged points have overtaken each other */
+    bool differs;             /* the sources report different things */
     /* Not recorded; without a name: none. */
     struct agent_point waiting; /* the newest of `unpaired` */
     struct agent_point result; /* the only logged point so far, which may be a result */
@@ -33,15 +37,22 @@ static bool is_rounding_of(double printed, double logged)
            || printed == logged || (isnan(printed) && isnan(logged));
 }
 
-/* Records the point, if there is one, and clears it. */
+/* Records the point, if there is one, and clears it. A printed point has the time at
+ * which it was read, and the others have the program's. So a point only looks late,
+ * and must keep its place, unless logged points have overtaken each other. */
 static void
 record(struct paired_curve *curve, struct agent_point *point, struct metric_points *out)
 {
-    if (point->name != NULL) {
-        curve->last_step = point->step;
-        vec_push(&out->items, *point);
-        point->name = NULL;
+    if (point->name == NULL) {
+        return;
     }
+    struct report_point report = { point->step, point->time_ms, point->value };
+    if (!curve->is_asynchronous && report_is_late(report, curve->last)) {
+        report.time_ms = point->time_ms = curve->last.time_ms;
+    }
+    curve->last = report;
+    vec_push(&out->items, *point);
+    point->name = NULL;
 }
 
 static void lead(struct paired_curve *curve,
@@ -55,7 +66,7 @@ static void lead(struct paired_curve *curve,
     curve->result.name = NULL;
     vec_push(&curve->unpaired, point->value);
     if (curve->pairs == 0
-        || (source == POINT_LOGGED && point->step > curve->last_step)) {
+        || (source == POINT_LOGGED && point->step > curve->last.step)) {
         record(curve, &curve->waiting, out);
     }
 }
@@ -73,7 +84,7 @@ static void follow(struct paired_curve *curve,
         curve->result = *point;
     }
     if (curve->unpaired.len == 0 && curve->waiting.name != NULL) {
-        if (!is_logged || point->step > curve->last_step) {
+        if (!is_logged || point->step > curve->last.step) {
             curve->waiting.step = point->step;
         }
         if (is_logged) {
@@ -99,11 +110,17 @@ void duplicates_add(struct duplicates *self,
     struct paired_curve *curve = map_u64_get(&self->curves, (uintptr_t)point->name);
     if (curve == NULL) {
         curve = mem_alloc(sizeof *curve);
+        curve->differs = self->keeps_both;
         map_u64_set(&self->curves, (uintptr_t)point->name, curve);
     }
+    if (source == POINT_LOGGED) {
+        curve->is_asynchronous |= point->time_ms < curve->logged_ms;
+        curve->logged_ms = point->time_ms;
+    }
+    struct agent_point single = *point;
     bool leads = curve->unpaired.len == 0 || curve->leader == source;
     if (curve->differs) {
-        vec_push(&out->items, *point);
+        record(curve, &single, out);
     } else if (leads && curve->unpaired.len < UNPAIRED_MAX) {
         lead(curve, source, point, out);
     } else if (!leads
@@ -113,7 +130,7 @@ void duplicates_add(struct duplicates *self,
         follow(curve, point, out);
     } else {
         stop_pairing(curve, out);
-        vec_push(&out->items, *point);
+        record(curve, &single, out);
     }
 }
 

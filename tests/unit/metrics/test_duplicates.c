@@ -2,6 +2,7 @@
 /* test_duplicates.c – the curve of a metric that is both printed and logged. */
 #include "base/num.h"
 #include "base/strbuf.h"
+#include "core/reduce.h"
 #include "metrics/metrics.h"
 #include "tests/lib/test.h"
 
@@ -54,6 +55,44 @@ static void test_cases(void **state)
     }
 }
 
+/* Here the digit after the colon is the time, and also the value. */
+static void test_last_value(void **state)
+{
+    UNUSED(state);
+    static const struct {
+        const char *points;
+        double last;
+    } timed[] = {
+        { "p0:5 l0:4", 4 },           /* the line was read after the call began */
+        { "p1:3 p2:5 l0:4", 4 },      /* the same for a result without a step */
+        { "p1:7 p2:8 p0:2 p1:3", 3 }, /* a file that was written later */
+        { "l1:1 l3:3 l2:2", 3 },      /* asynchronous */
+        { "p3:9 l0:1 l2:4 l1:2", 4 }, /* asynchronous, and also printed */
+    };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(timed); i++) {
+        struct duplicates duplicates = { .keeps_both = i % 2 == 1 };
+        struct metric_points out = { 0 };
+        struct reducer reducer = { .len = 0 };
+        struct str rest = str_from(timed[i / 2].points);
+        for (struct str word; str_split_next(&rest, ' ', &word);) {
+            struct agent_point point = parse_point(word);
+            point.time_ms = (int64_t)point.value;
+            duplicates_add(&duplicates,
+                           word.ptr[0] == 'l' ? POINT_LOGGED : POINT_PRINTED, &point,
+                           &out);
+        }
+        duplicates_finish(&duplicates, &out);
+        for (size_t k = 0; k < out.items.len; k++) {
+            const struct agent_point *point = &out.items.ptr[k];
+            reducer_add(&reducer, (struct report_point){ point->step, point->time_ms,
+                                                         point->value });
+        }
+        assert_true(reducer_value(&reducer, READ_LAST, NULL) == timed[i / 2].last);
+        duplicates_fini(&duplicates);
+        vec_fini(&out.items);
+    }
+}
+
 static void test_waiting_is_bounded(void **state)
 {
     UNUSED(state);
@@ -76,7 +115,7 @@ static void test_waiting_is_bounded(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = { TEST(test_cases),
+    const struct CMUnitTest tests[] = { TEST(test_cases), TEST(test_last_value),
                                         TEST(test_waiting_is_bounded) };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
