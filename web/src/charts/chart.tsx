@@ -8,6 +8,7 @@ import { Popover } from "../experiments/popover";
 import { count } from "../format";
 import { Save } from "../save";
 import { Legend, seriesColor } from "../ui";
+import { px } from "../ui/px";
 import { useCurves, useVisible } from "./data";
 import type { Curves } from "./data";
 import { saveChart, saveCurves } from "./export";
@@ -183,7 +184,8 @@ export function Chart({ metric, shared }: { metric: string; shared: Shared }): J
         <Switch field="big" metric={metric} label="Enlarge" />
         <Menu {...{ metrics, shared, picture }} />
       </figcaption>
-      {curves === undefined ? <div style={{ height }} aria-busy={visible && error === undefined} />
+      {curves === undefined
+        ? <div style={{ height: px(height) }} aria-busy={visible && error === undefined} />
         : traces.length === 0 && zoom.x === undefined
           ? <p class="quiet">No shown run has values.</p>
           : asBars ? <Bars traces={traces} label={`values of ${title}`} />

@@ -46,7 +46,7 @@ function assign(newcomers: string[], fixed: Set<string>): void {
 
 /** Gives colours to the lines that a component and its children show; see `lineId`. */
 export function useColors(ids: string[]): void {
-  const owner = useRef();
+  const owner = useRef(undefined);
   useMemo(() => {
     const before = new Set([...visible.values()].flat());
     visible.set(owner, ids);

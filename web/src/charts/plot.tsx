@@ -7,6 +7,7 @@ import uPlot from "uplot";
 import { apart, tick } from "../format";
 import { colors } from "../plots/colors";
 import { useDarkMode } from "../ui";
+import { px } from "../ui/px";
 import type { Trace } from "./traces";
 import type { Zoom } from "./view";
 
@@ -214,7 +215,7 @@ function create(element: HTMLElement, latest: { current: Props }): uPlot {
 export function Plot(props: Props): JSX.Element {
   const { traces, label, height, log, wholeSteps, zoom, onZoom } = props;
   const place = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const latest = useRef(props);
   latest.current = props;
   useLayoutEffect(() => {
@@ -237,7 +238,8 @@ export function Plot(props: Props): JSX.Element {
   useEffect(() => {
     plot.current?.setData(cornersOf(props));
   }, [traces, JSON.stringify(zoom)]);
-  return <div ref={place} role="img" aria-label={label} style={{ height }} onDblClick={() => {
-    onZoom({});
-  }} />;
+  return <div ref={place} role="img" aria-label={label} style={{ height: px(height) }}
+    onDblClick={() => {
+      onZoom({});
+    }} />;
 }

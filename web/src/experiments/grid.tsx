@@ -2,6 +2,7 @@
 // The run table as a virtualised tree grid: only the visible lines are in the DOM.
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
+import { px } from "../ui/px";
 import { useWidths } from "./columns";
 import type { Column } from "./columns";
 import { useCursor } from "./cursor";
@@ -12,7 +13,8 @@ import type { Tree } from "./tree";
 import { useViewport } from "./viewport";
 
 function Spacer({ height }: { height: number }): JSX.Element | null {
-  return height === 0 ? null : <tr class="spacer" aria-hidden="true" style={{ height }} />;
+  return height === 0 ? null
+    : <tr class="spacer" aria-hidden="true" style={{ height: px(height) }} />;
 }
 
 /** The whole text of the active cell, which the cell itself may cut off. */
@@ -63,13 +65,15 @@ export function Grid({ tree, columns: all, selection, placeholder, footer }: Pro
   return (
     <div class="run-grid">
       <div class="run-scroll" ref={viewport.ref} onScroll={viewport.onScroll}
-        onPointerMove={tree.hold} style={{ scrollPaddingLeft: columns[0]?.width }}>
+        onPointerMove={tree.hold} style={{ scrollPaddingLeft: px(columns[0]?.width) }}>
         <table class={tree.pending ? "rows pending" : "rows"} ref={table} role="treegrid"
           aria-label="runs" aria-rowcount={root.size + 1} aria-multiselectable aria-busy={busy}
           aria-activedescendant={rendered ? activeId : undefined} tabIndex={0}
-          style={{ width: columns.reduce((sum, { width }) => sum + width, 0) }}
+          style={{ width: px(columns.reduce((sum, { width }) => sum + width, 0)) }}
           onKeyDown={cursor.onKeyDown}>
-          <colgroup>{columns.map(({ id, width }) => <col key={id} style={{ width }} />)}</colgroup>
+          <colgroup>
+            {columns.map(({ id, width }) => <col key={id} style={{ width: px(width) }} />)}
+          </colgroup>
           <thead><Head columns={columns} sort={query.sort} selection={selection} /></thead>
           <tbody>
             <Spacer height={viewport.above} />

@@ -4,6 +4,7 @@ import type { JSX } from "preact";
 import { choose, field } from "../address";
 import { BaselinePin, Difference } from "../compare/baseline";
 import { StateBadge } from "../ui";
+import { px } from "../ui/px";
 import { indentOf } from "./columns";
 import type { Column, Content } from "./columns";
 import { parseOrder, searchKey } from "./keys";
@@ -101,7 +102,7 @@ Pick<LineProps, "slot" | "tree" | "selection"> & { row: Row; content: Content })
         checked={selection.has(row)} onClick={(event) => {
           selection.toggle(slot, event.shiftKey);
         }} />
-      <span class="indent" style={{ width: indentOf(slot) }} />
+      <span class="indent" style={{ width: px(indentOf(slot)) }} />
       {!isExpandable(slot) ? <span class="twisty" /> : (
         <button class="twisty plain" tabIndex={-1} aria-expanded={expanded}
           aria-label={`${expanded ? "Collapse" : "Expand"} ${content.text}`} onClick={() => {

@@ -86,7 +86,7 @@ function removed(before: Map<string, Row>, { rows }: Found): State {
 
 export function useSelection(tree: Tree): Selection {
   const [state, setState] = useState<State>({ rows: new Map(), note: "" });
-  const last = useRef<{ subject: string; place: Place | undefined; position: number }>();
+  const last = useRef<{ subject: string; place: Place | undefined; position: number }>(undefined);
   const members = useRef(new Map<string, Row[]>());
   const update = (found: Promise<Found>, change: typeof added): void => {
     found.then((result) => {

@@ -15,7 +15,7 @@ const HEIGHT_MAX = 8_000_000;
 const OVERSCAN = 3;
 
 export interface Viewport {
-  ref: RefObject<HTMLDivElement>;
+  ref: RefObject<HTMLDivElement | null>;
   slots: Slot[];
   /** Pixels above and below the slots. */
   above: number;
@@ -26,7 +26,7 @@ export interface Viewport {
   reveal: (position: number) => void;
 }
 
-function useHeight(ref: RefObject<HTMLElement>): number {
+function useHeight(ref: RefObject<HTMLElement | null>): number {
   const [height, setHeight] = useState(innerHeight);
   useLayoutEffect(() => {
     const observer = new ResizeObserver(([entry]) => {
@@ -59,7 +59,7 @@ export function useViewport(root: Branch, subject: string): Viewport {
     ref.current?.scrollTo({ top: target / scale });
     onScroll();
   };
-  const anchor = useRef<{ subject: string; place: Place | undefined; position: number }>();
+  const anchor = useRef<{ subject: string; place: Place | undefined; position: number }>(undefined);
   const position = Math.floor(offset / ROW_HEIGHT);
   useLayoutEffect(() => {
     const before = anchor.current;

@@ -7,6 +7,7 @@ import { count } from "../format";
 import { Scroll } from "../scroll";
 import type { Step } from "../types";
 import { Card, StateBadge } from "../ui";
+import { px } from "../ui/px";
 
 const WIDTH = 210;
 const HEIGHT = 80;
@@ -51,7 +52,7 @@ function StepBox({ step, x, y }: Placed): JSX.Element {
   const [, model, version = ""] = /^(.+)\/(\d+)$/.exec(step.model ?? "") ?? [];
   const linked = run !== undefined && now !== "removed" && window.winnowReport === undefined;
   return (
-    <li style={{ left: x, top: y, width: WIDTH, height: HEIGHT }}>
+    <li style={{ left: px(x), top: px(y), width: px(WIDTH), height: px(HEIGHT) }}>
       <div title={name}><strong>{linked ? <a href={linkTo(["runs", run])}>{name}</a> : name}
       </strong></div>
       <div>
@@ -72,7 +73,8 @@ export function WorkflowGraph({ steps }: { steps: Step[] }): JSX.Element {
   const height = Math.max(0, ...boxes.map(({ y }) => y)) + ROW;
   return (
     <Card title="Workflow" note={count(steps.length, "step")}>
-      <Scroll label="workflow steps"><div class="workflow" style={{ width, height }}>
+      <Scroll label="workflow steps"><div class="workflow"
+        style={{ width: px(width), height: px(height) }}>
         <svg width={width} height={height} aria-hidden="true">
           {boxes.flatMap((to) => to.step.needs.map((name) => {
             const from = placed.get(name);

@@ -7,6 +7,7 @@ import { Failure } from "../failure";
 import { Save } from "../save";
 import { Legend } from "../ui";
 import type { LegendItem } from "../ui";
+import { px } from "../ui/px";
 import { loadPlots } from "./load";
 import { PICTURE_WIDTH, savePicture, withLegend } from "./picture";
 
@@ -55,7 +56,7 @@ JSX.Element {
   const width = useVisibleWidth(place);
   const [chart, setChart] = useState<EChartsType>();
   const [error, setError] = useState<Error>();
-  const drawn = useRef<[Props["option"], number]>();
+  const drawn = useRef<[Props["option"], number]>(undefined);
   useEffect(() => {
     let made: EChartsType | undefined;
     loadPlots().then((library) => {
@@ -83,7 +84,8 @@ JSX.Element {
     <figure class="plot">
       {error === undefined ? null : <Failure error={error} />}
       <div class="canvas">
-        <div ref={place} class="chart" role="img" aria-label={label} style={{ height }}
+        <div ref={place} class="chart" role="img" aria-label={label}
+          style={{ height: px(height) }}
           aria-busy={chart === undefined && error === undefined} />
         {children}
       </div>

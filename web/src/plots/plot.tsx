@@ -4,6 +4,7 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useCallback, useMemo, useState } from "preact/hooks";
 import { choose, field } from "../address";
+import { px } from "../ui/px";
 import { Chart } from "./chart";
 import { legendOf, marginsOf, optionOf } from "./draw";
 import { markAt, pointsOf } from "./figure";
@@ -146,8 +147,10 @@ function Overlay(props: OverlayProps): JSX.Element {
       onOpen(trial);
     }
   };
+  const { top, right, bottom, left } = marginsOf(figure);
   return (
-    <div class={hit === undefined ? "overlay" : "overlay on-mark"} style={{ ...marginsOf(figure) }}
+    <div class={hit === undefined ? "overlay" : "overlay on-mark"}
+      style={{ inset: [top, right, bottom, left].map(px).join(" ") }}
       onPointerDown={(event) => {
         if (event.button === 0) {
           event.currentTarget.setPointerCapture(event.pointerId);

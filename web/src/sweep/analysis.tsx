@@ -37,7 +37,7 @@ function useRanges(params: Column[]): Ranges {
 /** The table's trials as a set, so that plots and table cannot disagree. It is the same object
  * until all of a new result has arrived and differs. */
 function useSelected(order: Order, active: boolean): Set<number> | undefined {
-  const latest = useRef<Set<number>>();
+  const latest = useRef<Set<number>>(undefined);
   const complete = order.whole && !order.busy && order.error === undefined;
   return useMemo(() => {
     const before = latest.current;

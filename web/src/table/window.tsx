@@ -2,6 +2,7 @@
 // A virtualised list: only visible rows are in the DOM.
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { px } from "../ui/px";
 
 export const ROW_HEIGHT = 30;
 /** Beyond it browsers lose count of pixels; positions are then scaled. */
@@ -44,11 +45,11 @@ export function Window({ total, screen, subject, busy, head, row, onShow }: Prop
   }
   return (
     <div class="window" ref={place} tabIndex={0} role="region" aria-label="trials"
-      aria-busy={busy} style={{ height: (shown + 1) * ROW_HEIGHT + scrollbar }}
+      aria-busy={busy} style={{ height: px((shown + 1) * ROW_HEIGHT + scrollbar) }}
       onScroll={() => {
         setTop(place.current?.scrollTop ?? 0);
       }}>
-      <div style={{ height: height + ROW_HEIGHT }}>
+      <div style={{ height: px(height + ROW_HEIGHT) }}>
         <table class="rows">
           <thead>{head}</thead>
           <tbody>{rows}</tbody>

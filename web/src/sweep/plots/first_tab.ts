@@ -9,7 +9,7 @@ import type { Trial } from "../../types";
 /** The charts if `sample` has a curve, or if only they can show the running trials yet. `sample`
  * is null if there is no trial to check. The choice is final, so that new results change no tab. */
 export function useFirstTab(sample: Trial | null | undefined, live: boolean): string | undefined {
-  const chosen = useRef<string>();
+  const chosen = useRef<string>(undefined);
   const { data, error } = useAnswer<Metric[]>(
     chosen.current === undefined && sample ? `runs/${sample.run_id}/metrics` : undefined);
   if (sample === null || (data ?? error) !== undefined) {
