@@ -17,9 +17,9 @@ if ! command -v micromamba >/dev/null 2>&1; then
     exit 1
 fi
 # The default build of libarchive links LZO, which is under the GPL.
-packages="gcc_$platform sysroot_$platform=2.17 cmake ninja pkg-config protobuf-c libmicrohttpd \
-gnutls libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 yaml zlib ncurses \
-libpq" # for its header only: the system's libpq is loaded on first use
+packages="gcc_$platform>=16 sysroot_$platform=2.17 cmake>=4.4 ninja pkg-config protobuf-c \
+libmicrohttpd gnutls libcurl jansson libuv zeromq libarchive=*=lgpl* libsqlite libsodium pcre2 \
+yaml zlib ncurses libpq" # for libpq's header only: the system's is loaded on first use
 if [ "$(cat "$tools/requested" 2>/dev/null)" != "$packages" ]; then
     echo "== fetching a compiler and libraries, up to 250 MB"
     action=create

@@ -1,9 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: Apache-2.0
 # Runs the README's two commands, or COMMAND, on a copy of the checkout in a minimal Debian that has
-# only git, and ccache to shorten the next run. Needs root, and 6 GB of memory for that system.
+# only git, the toolchain, and ccache to shorten the next run. Needs root, micromamba, and 6 GB of
+# memory for that system.
 #   scripts/bare_debian.sh bookworm|trixie [root|sudo|micromamba] [COMMAND]
-# The second word says who runs them: root, a user with sudo, or a user who has only micromamba.
+# The second word says who runs them: root, a user with sudo, or a user who has micromamba
+# instead of the toolchain.
 # The demo's report is copied to build-bare/. Caches are in ~/.cache/winnow-bare.
 set -eu
 cd "$(dirname "$0")/.."
@@ -18,6 +20,7 @@ certificates=/etc/ssl/certs/ca-certificates.crt
 # Every mount is made in a private namespace, and ends with it, as does every process.
 if [ -z "${WINNOW_BARE_DISK-}" ]; then
     scripts/bootstrap.sh bare
+    scripts/toolchain.sh "$cache/toolchain"
     mkdir -p "$cache/root" "$cache/ccache" build-bare
     chmod 777 "$cache/ccache"
     disk=$(mktemp -d)
@@ -60,12 +63,18 @@ user=root home=/root
 mkdir -p "$root$home/winnow"
 tar -c --exclude=./build --exclude='./build-*' --exclude=.winnow --exclude=node_modules . |
     tar -x --no-same-owner -C "$root$home/winnow"
-[ "$who" != micromamba ] || cp "$(command -v micromamba)" "$root/usr/local/bin"
+if [ "$who" = micromamba ]; then
+    cp "$(command -v micromamba)" "$root/usr/local/bin"
+else
+    mount --bind -o ro "$cache/toolchain" "$root/opt"
+    # For COMMAND. On the PATH, it would stand in for a package that Debian lacks.
+    cp "$(command -v micromamba)" "$root/usr/local/lib"
+fi
 
 # After a chroot, the kernel would refuse the user namespaces that some tests need.
 cd "$root"
 pivot_root . old
-PATH=/usr/local/bin:/usr/bin:/usr/sbin
+PATH=/opt/bin:/usr/local/bin:/usr/bin:/usr/sbin
 hash -r
 umount --lazy /old
 cd "$home/winnow"

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs the missing packages of the named groups of scripts/packages: Debian's if the user may
-# and apt has them, and otherwise those of conda-forge, into build-tools/.
+# Installs the missing packages of the named groups of scripts/packages: Debian's if the toolchain
+# is there, the user may and apt has them, and otherwise those of conda-forge, into build-tools/.
 #   scripts/bootstrap.sh GROUP…
 set -eu
 cd "$(dirname "$0")/.."
@@ -19,6 +19,20 @@ packages() { # COLUMN
     done | sort -u
 }
 
+missing_in_toolchain() {
+    for package in $(packages 3 | grep '>='); do
+        least=${package#*>=}
+        case $package in
+        gcc*) program=${CC:-cc} ;;
+        gxx*) program=c++ ;;
+        nodejs*) program=node ;;
+        *) program=${package%>=*} ;;
+        esac
+        version=$($program --version 2>/dev/null | grep -oE '[0-9]+(\.[0-9]+){2}' | head -n 1)
+        printf '%s\n' "$least" "$version" | sort -CV || printf ' %s' "$package"
+    done
+}
+
 # ---- Debian ----
 
 missing_in_debian() {
@@ -27,10 +41,6 @@ missing_in_debian() {
         installed=$(dpkg-query -W -f '${db:Status-Status} ${Package}\n')
     fi
     for package in $(packages 2); do
-        # Node.js from another source includes npm, and conflicts with Debian's package.
-        if [ "$package" = npm ] && has npm; then
-            continue
-        fi
         echo "$installed" | grep -qxF "installed $package" || printf ' %s' "$package"
     done
 }
@@ -98,8 +108,8 @@ install_from_conda() {
 explain_both_ways() {
     cat >&2 <<END
 Packages are missing, and could not be installed. Do one of these, then run this script again:
-- On Debian 12 or 13, as root:
-    apt-get update && apt-get install --no-install-recommends$missing
+- On Debian 12 or 13${outdated:+, put$outdated on the PATH}${missing:+, as root:
+    apt-get update && apt-get install --no-install-recommends$missing}
 - On any Linux, without root: put micromamba on the PATH (see https://mamba.readthedocs.io).
   The packages then come from conda-forge, and stay in $tools.
 END
@@ -107,7 +117,8 @@ END
 }
 
 missing=$(missing_in_debian)
-if [ "$prefix" = "$tools" ]; then
+outdated=$(missing_in_toolchain)
+if [ "$prefix" = "$tools" ] || [ -n "$outdated" ]; then
     install_from_conda
 elif [ -z "$missing" ]; then
     say "packages are installed: $groups"

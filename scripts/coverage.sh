@@ -8,10 +8,10 @@ set -eu
 cd "$(dirname "$0")/.."
 scripts/bootstrap.sh build web test cover
 . scripts/environment.sh
-PATH=$prefix/bin:$PATH
 [ $# -gt 0 ] || set -- --label-exclude '^(system|slow|fault|tidy|web|install)$'
 
 scripts/build.sh coverage
+prefer_python "$PWD/build-coverage/toolchain"
 find build-coverage -name '*.gcda' -delete
 status=0
 ctest --preset coverage -j "$((3 * $(nproc)))" "$@" || status=$?

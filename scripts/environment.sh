@@ -11,3 +11,13 @@ if [ -d "$tools/conda-meta" ]; then
     # Modules and other environments set these for their own compilers, libraries and Python.
     unset PKG_CONFIG_PATH LD_LIBRARY_PATH CPATH LIBRARY_PATH CFLAGS LDFLAGS PYTHONHOME
 fi
+
+# Puts the python3 that has the packages first on the PATH. Links in the new directory DIR keep the
+# toolchain ahead of the older versions beside that python3.
+prefer_python() { # DIR
+    mkdir -p "$1"
+    for program in cc c++ gcov cmake cpack ctest node npm; do
+        if found=$(command -v "$program"); then ln -sf "$found" "$1"; fi
+    done
+    PATH=$1:$prefix/bin:$PATH
+}

@@ -37,7 +37,6 @@ case "$*" in
 esac
 
 . scripts/environment.sh
-PATH=$prefix/bin:$PATH # for the python3 that has the packages
 export XDG_CACHE_HOME="${XDG_CACHE_HOME:-$HOME/.cache}"
 export NPM_CONFIG_CACHE="${NPM_CONFIG_CACHE:-$XDG_CACHE_HOME/npm}" # instead of ~/.npm
 
@@ -67,6 +66,7 @@ shm_is_usable() {
 }
 
 prepare_run() {
+    prefer_python "$scratch/toolchain"
     # The tests write no bytecode, so each Python process would compile the modules that it imports.
     python3 -m compileall -q python tests/lib
     export WINNOW_OBSERVER="$PWD/build/winnow" # see tests/lib/lab.py

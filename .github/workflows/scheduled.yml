@@ -23,6 +23,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: scripts/toolchain.sh /usr/local
       - run: scripts/bootstrap.sh build web test all system
       - run: scripts/peers.sh
 
@@ -33,11 +34,15 @@ jobs:
       image: debian:12
       options: --privileged --init
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: scripts/toolchain.sh /usr/local
       - run: git config --system safe.directory '*'
       - run: scripts/bootstrap.sh build web test all system
-      # GCC 12's ThreadSanitizer cannot start with the 32 bits of address randomisation that Ubuntu sets.
+      # ThreadSanitizer may not start with the 32 bits of address randomisation that Ubuntu sets.
       - run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - run: scripts/build.sh tsan && ctest --preset tsan -j "$(nproc)" -LE 'no_sanitizers|system'
 
@@ -46,8 +51,12 @@ jobs:
     timeout-minutes: 180
     container: debian:12
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: scripts/toolchain.sh /usr/local
       - run: scripts/fuzz.sh 300
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -64,8 +73,12 @@ jobs:
       matrix:
         mode: ['', --store, --wire, --jobs, --hosts, --commands, --matrix]
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: scripts/toolchain.sh /usr/local
       - run: scripts/bootstrap.sh build test && WINNOW_WEB=OFF scripts/build.sh release winnow-sim winnow-sim-saves
       # Each run has seeds of its own, and repeating a run repeats them.
       - run: |
@@ -80,10 +93,14 @@ jobs:
       image: debian:12
       options: --init
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: scripts/toolchain.sh /usr/local
       - run: git config --system safe.directory '*'
       - run: scripts/bootstrap.sh build web test && scripts/build.sh release winnow winnow-trial
       - run: scripts/compat.sh all

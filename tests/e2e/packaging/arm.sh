@@ -18,13 +18,20 @@ libraries=$(awk '$1 == "build" && $2 ~ /-dev$/ { print $2 ":arm64" }' scripts/pa
 # Some manual pages differ between the architectures.
 # shellcheck disable=SC2086 # one word a package
 DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
-    -o Dpkg::Options::=--force-overwrite gcc-aarch64-linux-gnu qemu-user $libraries >/dev/null
+    -o Dpkg::Options::=--force-overwrite qemu-user $libraries >/dev/null
+cross=$PWD/build-arm/gcc
+/usr/local/lib/micromamba create -qy -p "$cross" --override-channels -c conda-forge \
+    'gcc_impl_linux-aarch64>=16'
 
 echo "== building for aarch64"
-PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig:/usr/share/pkgconfig \
+arm=/usr/lib/aarch64-linux-gnu
+PKG_CONFIG_LIBDIR=$arm/pkgconfig:/usr/share/pkgconfig \
     cmake -S . -B build-arm -G Ninja -DWINNOW_TESTS=OFF -DWINNOW_WERROR=ON \
     -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSTEM_PROCESSOR=aarch64 \
-    -DCMAKE_C_COMPILER=aarch64-linux-gnu-gcc -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64 >/dev/null
+    -DCMAKE_C_COMPILER="$cross/bin/aarch64-conda-linux-gnu-gcc" \
+    -DCMAKE_C_FLAGS="--sysroot=/ -idirafter /usr/include/aarch64-linux-gnu -B$arm" \
+    -DCMAKE_EXE_LINKER_FLAGS="-Wl,-rpath-link,$arm" \
+    -DCMAKE_CROSSCOMPILING_EMULATOR=qemu-aarch64 >/dev/null
 ninja -C build-arm --quiet winnow winnow-trial
 
 for sweep in xgboost-digits tpe gp cmaes; do
