@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(winnow VERSION 0.7.0 LANGUAGES C)
 
 option(WINNOW_WERROR "Treat warnings as errors" OFF)
@@ -10,7 +10,11 @@ option(WINNOW_COVERAGE "Instrument for gcov" OFF)
 set(WINNOW_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize= (empty: none)")
 option(WINNOW_SANITIZE_TRAP "Undefined behaviour ends with a stack trace and no message" ON)
 
-set(CMAKE_C_STANDARD 17)
+if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "winnow needs GCC 16 or newer, and ${CMAKE_C_COMPILER} is "
+    "${CMAKE_C_COMPILER_VERSION}. docs/install.md says how to get it.")
+endif()
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -40,6 +44,8 @@ add_compile_definitions(_POSIX_C_SOURCE=200809L)
 add_compile_options(
   -ffp-contract=off -fstack-protector-strong -fPIE -fno-common
   "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
+# Otherwise `{ 0 }` clears only the first member of a union.
+add_compile_options("$<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>")
 # Not for libraries, where either would override -shared.
 set(is_program "$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>")
 if(WINNOW_SANITIZE)

@@ -10,7 +10,6 @@
 #include "base/err.h"
 #include "core/ids.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct agent;

@@ -10,7 +10,6 @@
 #ifndef AGENT_FORWARD_H
 #define AGENT_FORWARD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -12,7 +12,6 @@
 #include "base/err.h"
 #include "core/ids.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #include "core/spec/command.h"
 #include "core/spec/environment.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct environment;

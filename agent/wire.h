@@ -3,8 +3,6 @@
 #ifndef AGENT_WIRE_H
 #define AGENT_WIRE_H
 
-#include <stdbool.h>
-
 #include "agent/engine/agent_core.h"
 #include "proto/codec.h"
 #include "proto/wire/wire.h"

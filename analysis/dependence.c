@@ -8,7 +8,7 @@
 #include "analysis/importance.h"
 
 #define STEPS_MAX (2 * INFLUENCE_CELLS_MAX)
-_Static_assert(INFLUENCE_CELLS_MAX <= 64, "a bit for each cell");
+static_assert(INFLUENCE_CELLS_MAX <= 64, "a bit for each cell");
 
 /* The part of one factor that leads to the current node. */
 struct extent {

@@ -3,7 +3,6 @@
 #ifndef ANALYSIS_INTERNAL_H
 #define ANALYSIS_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

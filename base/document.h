@@ -5,7 +5,6 @@
 #ifndef BASE_DOCUMENT_H
 #define BASE_DOCUMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

@@ -12,8 +12,6 @@
 #include "base/err.h"
 #include "base/str.h"
 
-#include <stdbool.h>
-
 /* Parts of a pattern. */
 #define GLOB_PARTS_MAX 32
 

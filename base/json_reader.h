@@ -13,7 +13,6 @@
 #ifndef BASE_JSON_READER_H
 #define BASE_JSON_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

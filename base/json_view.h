@@ -12,8 +12,6 @@
 #include "base/str.h"
 #include "base/strbuf.h"
 
-#include <stdbool.h>
-
 enum json_view_kind {
     JSON_VIEW_OBJECT,
     JSON_VIEW_ARRAY,

@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* {NULL, NULL} is "in no list". */

@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 
-#include <stdalign.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>

@@ -8,7 +8,6 @@
 #include "base/limits.h"
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A compiled pattern; use by one thread at a time. */

@@ -6,7 +6,6 @@
 #ifndef BASE_PROVISIONAL_HASH_H
 #define BASE_PROVISIONAL_HASH_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Random digits follow. Finding content whose hash begins so takes 2^128 tries. */

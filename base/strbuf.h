@@ -8,7 +8,6 @@
 #include "base/str.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 struct strbuf {

@@ -5,7 +5,6 @@
 #define CLI_LOCAL_RUN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cli/cli.h"

@@ -4,7 +4,6 @@
 #ifndef CLI_LOG_VIEW_H
 #define CLI_LOG_VIEW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -17,7 +17,7 @@ if(CMAKE_SCRIPT_MODE_FILE)
     "${WEB_SOURCE}/build.mjs" DESTINATION "${WEB_OUT}/tree")
   file(SHA256 "${WEB_SOURCE}/package-lock.json" lock)
   if(NOT EXISTS "${WEB_OUT}/tree/${lock}")
-    execute_process(COMMAND "${WEB_NPM}" ci --omit=dev --prefer-offline --no-audit --no-fund
+    execute_process(COMMAND "${WEB_NPM}" ci --omit=dev --engine-strict --prefer-offline --no-audit --no-fund
       WORKING_DIRECTORY "${WEB_OUT}/tree" RESULT_VARIABLE failed OUTPUT_VARIABLE output
       ERROR_VARIABLE output)
     if(failed)
@@ -37,7 +37,7 @@ function(add_web_library name)
   if(WINNOW_WEB)
     find_program(NPM npm)
     if(NOT NPM)
-      message(FATAL_ERROR "npm not found: apt-get install npm\n${web_remedy}")
+      message(FATAL_ERROR "npm not found: install Node.js 26 or newer.\n${web_remedy}")
     endif()
     set(npm "${NPM}")
   endif()

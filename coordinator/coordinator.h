@@ -11,7 +11,6 @@
 #ifndef COORDINATOR_COORDINATOR_H
 #define COORDINATOR_COORDINATOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef COORDINATOR_COORDINATOR_INTERNAL_H
 #define COORDINATOR_COORDINATOR_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

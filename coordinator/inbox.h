@@ -4,7 +4,6 @@
 #ifndef COORDINATOR_INBOX_H
 #define COORDINATOR_INBOX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

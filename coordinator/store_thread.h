@@ -5,8 +5,6 @@
 #ifndef COORDINATOR_STORE_THREAD_H
 #define COORDINATOR_STORE_THREAD_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 

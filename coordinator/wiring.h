@@ -3,7 +3,6 @@
 #ifndef COORDINATOR_WIRING_H
 #define COORDINATOR_WIRING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -8,7 +8,6 @@
 #ifndef CORE_CURVES_H
 #define CORE_CURVES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef CORE_DUPLICATES_H
 #define CORE_DUPLICATES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

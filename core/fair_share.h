@@ -8,7 +8,6 @@
 #ifndef CORE_FAIR_SHARE_H
 #define CORE_FAIR_SHARE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef CORE_IDS_H
 #define CORE_IDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A run's public name: 32 lower-case hexadecimal digits. */

@@ -8,8 +8,6 @@
 #ifndef CORE_INTERNAL_SWEEP_H
 #define CORE_INTERNAL_SWEEP_H
 
-#include <stdbool.h>
-
 #define INTERNAL_SERVE_PREFIX  "serve-"
 #define INTERNAL_SERVE_COMMAND "\ncommand: [winnow, worker, "
 #define INTERNAL_CHECK_NAME    "check"

@@ -7,7 +7,6 @@
 #ifndef CORE_KEEP_PLAN_H
 #define CORE_KEEP_PLAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef CORE_LIMIT_H
 #define CORE_LIMIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

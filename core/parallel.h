@@ -3,7 +3,6 @@
 #ifndef CORE_PARALLEL_H
 #define CORE_PARALLEL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The limit that `run.parallel: auto` stands for with a budget of `trials`; 0: none. */

@@ -10,7 +10,6 @@
 #ifndef CORE_PRUNER_H
 #define CORE_PRUNER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

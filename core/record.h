@@ -18,7 +18,6 @@
 #ifndef CORE_RECORD_H
 #define CORE_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

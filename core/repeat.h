@@ -8,7 +8,6 @@
 #ifndef CORE_REPEAT_H
 #define CORE_REPEAT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef CORE_REPORT_H
 #define CORE_REPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

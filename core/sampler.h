@@ -8,7 +8,6 @@
 #ifndef CORE_SAMPLER_H
 #define CORE_SAMPLER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 #ifndef CORE_STATES_H
 #define CORE_STATES_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 

@@ -3,7 +3,6 @@
 #ifndef CORE_VALUE_H
 #define CORE_VALUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/strbuf.h"

@@ -4,8 +4,6 @@
 #ifndef HTTP_ARGS_H
 #define HTTP_ARGS_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"

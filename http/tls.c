@@ -39,7 +39,7 @@ struct http_tls {
 };
 
 /* libmicrohttpd passes no context to the certificate callback. */
-static _Thread_local struct http_tls *running;
+static thread_local struct http_tls *running;
 
 /* ---- loading ---- */
 

@@ -5,7 +5,6 @@
 #ifndef PACKAGE_BLOB_H
 #define PACKAGE_BLOB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,8 +17,6 @@
 #ifndef PACKAGE_IGNORE_H
 #define PACKAGE_IGNORE_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"

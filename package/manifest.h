@@ -5,7 +5,6 @@
 #ifndef PACKAGE_MANIFEST_H
 #define PACKAGE_MANIFEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -4,7 +4,6 @@
 #ifndef PACKAGE_SCAN_H
 #define PACKAGE_SCAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 

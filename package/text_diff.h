@@ -4,8 +4,6 @@
 #ifndef PACKAGE_TEXT_DIFF_H
 #define PACKAGE_TEXT_DIFF_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"

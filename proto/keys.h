@@ -17,8 +17,6 @@
 #include "base/err.h"
 #include "base/limits.h"
 
-#include <stdbool.h>
-
 /* A key in Z85 with its NUL. */
 #define KEYS_TEXT_SIZE 41
 

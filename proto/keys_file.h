@@ -7,8 +7,6 @@
 #include "base/err.h"
 #include "proto/keys.h"
 
-#include <stdbool.h>
-
 /* What a key file may hold; "" when absent. */
 struct keys_file {
     char name[NAME_BYTES_MAX + 1];

@@ -7,7 +7,6 @@
 #include "base/err.h"
 #include "proto/keys.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Bytes of a key outside its text form. */

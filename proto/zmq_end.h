@@ -11,7 +11,6 @@
 #include "proto/zmq_monitor.h"
 #include "proto/zmq_watcher.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

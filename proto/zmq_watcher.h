@@ -6,7 +6,6 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* Messages read in one go before other handles of the loop get their turn. */

@@ -6,7 +6,6 @@
 #ifndef PRUNERS_SIMULATE_H
 #define PRUNERS_SIMULATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef SAMPLERS_CELLS_H
 #define SAMPLERS_CELLS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/spec/space.h"

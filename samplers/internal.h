@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_INTERNAL_H
 #define SAMPLERS_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

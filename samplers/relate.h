@@ -4,8 +4,6 @@
 #ifndef SAMPLERS_RELATE_H
 #define SAMPLERS_RELATE_H
 
-#include <stdbool.h>
-
 #include "base/rng.h"
 #include "core/spec/space.h"
 

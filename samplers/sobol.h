@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_SOBOL_H
 #define SAMPLERS_SOBOL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/limits.h"

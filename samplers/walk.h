@@ -4,8 +4,6 @@
 #ifndef SAMPLERS_WALK_H
 #define SAMPLERS_WALK_H
 
-#include <stdbool.h>
-
 #include "base/rng.h"
 #include "core/sampler.h"
 

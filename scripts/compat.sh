@@ -38,7 +38,8 @@ if [ ! -e "$release/complete" ]; then
     launcher=$(command -v ccache || true)
     # These settings let ccache reuse objects that were compiled in other directories.
     export CCACHE_BASEDIR="$release" CCACHE_NOHASHDIR=1
-    cmake -S "$release" --preset release -DWINNOW_TESTS=OFF -DWINNOW_WEB=OFF \
+    # Releases before 0.7.0 lack this flag of CMakeLists.txt.
+    CFLAGS=-fzero-init-padding-bits=all cmake -S "$release" --preset release -DWINNOW_TESTS=OFF -DWINNOW_WEB=OFF \
         -DWINNOW_WERROR="${WINNOW_WERROR:-OFF}" -DCMAKE_C_COMPILER_LAUNCHER="$launcher" >/dev/null
     ninja -C "$release/build" -j "$(nproc)" --quiet winnow winnow-trial
     touch "$release/complete"

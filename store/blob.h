@@ -4,7 +4,6 @@
 #ifndef STORE_BLOB_H
 #define STORE_BLOB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -72,7 +72,7 @@ static void require(struct codec *c, bool condition)
  * An integer that does not fit its field makes the row corrupt. */
 #define MOVE(f, get, put) (c->reads ? (void)((f) = (get)) : (void)(put))
 #define NARROW(f, get)                                                                 \
-    (c->wide = (uint64_t)(get), (f) = (__typeof__(f))c->wide,                          \
+    (c->wide = (uint64_t)(get), (f) = (typeof(f))c->wide,                              \
      require(c, (uint64_t)(f) == c->wide))
 #define INTEGER(f, get, put) (c->reads ? NARROW(f, get) : (void)(put))
 

@@ -4,8 +4,6 @@
 #ifndef STORE_RESERVE_H
 #define STORE_RESERVE_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 /* The cause and the remedy, for messages. */

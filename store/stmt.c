@@ -41,7 +41,7 @@ static const char *const sql_texts[SQL_NR] = {
 
 /* SQLite reports EDQUOT, and ENOSPC of some calls, as plain I/O errors, and its errno
  * may be that of a later call. So the calls themselves set this; db_error clears it. */
-static _Thread_local bool call_lacked_space;
+static thread_local bool call_lacked_space;
 
 static bool is_lack_of_space(int error)
 {

@@ -19,7 +19,6 @@
 #ifndef STORE_STMT_H
 #define STORE_STMT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef STORE_WAL_ROOM_H
 #define STORE_WAL_ROOM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sqlite3;

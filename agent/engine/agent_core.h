@@ -13,7 +13,6 @@
 #ifndef AGENT_ENGINE_AGENT_CORE_H
 #define AGENT_ENGINE_AGENT_CORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

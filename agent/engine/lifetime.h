@@ -7,7 +7,6 @@
 #ifndef AGENT_ENGINE_LIFETIME_H
 #define AGENT_ENGINE_LIFETIME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

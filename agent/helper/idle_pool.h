@@ -8,7 +8,6 @@
 #define AGENT_HELPER_IDLE_POOL_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 struct idle_pool {
     int send_fd;    /* the server writes here; -1: closed, so idle ones exit */

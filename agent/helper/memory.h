@@ -10,7 +10,6 @@
 #ifndef AGENT_HELPER_MEMORY_H
 #define AGENT_HELPER_MEMORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "agent/helper/tree.h"

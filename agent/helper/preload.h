@@ -10,7 +10,6 @@
 #ifndef AGENT_HELPER_PRELOAD_H
 #define AGENT_HELPER_PRELOAD_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define PRELOAD_LINK_FD    3

@@ -4,8 +4,6 @@
 #ifndef AGENT_HELPER_STALE_COPIES_H
 #define AGENT_HELPER_STALE_COPIES_H
 
-#include <stdbool.h>
-
 /* In the work directory; names the newest helper (agent/process/predecessor.h). */
 #define HELPER_NOTE_NAME "helper"
 /* Of names in its directory attempts/. */

@@ -108,7 +108,7 @@ struct subreaper {
 struct child {
     struct spawn_plan plan;
     struct wire_failure failure; /* written by the child, stage 0 if it executed */
-    _Alignas(16) char stack[SUBREAPER_STACK_BYTES];
+    alignas(16) char stack[SUBREAPER_STACK_BYTES];
 };
 
 static int64_t ns_min(int64_t a, int64_t b)

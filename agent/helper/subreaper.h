@@ -5,7 +5,6 @@
 #define AGENT_HELPER_SUBREAPER_H
 
 #include <signal.h>
-#include <stdbool.h>
 
 #include "agent/helper/idle_pool.h"
 #include "agent/helper/preload.h"

@@ -3,7 +3,6 @@
 #ifndef AGENT_HELPER_WIRE_H
 #define AGENT_HELPER_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

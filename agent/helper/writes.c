@@ -20,7 +20,6 @@
 #include <fcntl.h>
 #include <linux/limits.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -507,15 +506,15 @@ static void unmark(int fd)
 
 /* Another preloaded library may wrap them too. NULL: the system is called directly. */
 static struct {
-    __typeof__(open) *open;
-    __typeof__(openat) *openat;
-    __typeof__(fopen) *fopen;
-    __typeof__(close) *close;
-    __typeof__(fclose) *fclose;
-    __typeof__(rename) *rename;
-    __typeof__(renameat) *renameat;
-    __typeof__(unlink) *unlink;
-    __typeof__(unlinkat) *unlinkat;
+    typeof(open) *open;
+    typeof(openat) *openat;
+    typeof(fopen) *fopen;
+    typeof(close) *close;
+    typeof(fclose) *fclose;
+    typeof(rename) *rename;
+    typeof(renameat) *renameat;
+    typeof(unlink) *unlink;
+    typeof(unlinkat) *unlinkat;
 } next;
 
 __attribute__((constructor)) static void find_next(void)

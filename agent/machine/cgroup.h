@@ -3,7 +3,6 @@
 #ifndef AGENT_MACHINE_CGROUP_H
 #define AGENT_MACHINE_CGROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/strbuf.h"

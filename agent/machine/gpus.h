@@ -12,7 +12,6 @@
 #include "base/limits.h"
 #include "base/strbuf.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #include "agent/engine/core_cpus.h"
 #include "base/str.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* "0-3,8,10-11", as in /sys. False when malformed; CPUs beyond the set are left out. */

@@ -3,7 +3,6 @@
 #ifndef AGENT_MACHINE_NODE_USAGE_H
 #define AGENT_MACHINE_NODE_USAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/times.h"

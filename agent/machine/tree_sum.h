@@ -3,8 +3,6 @@
 #ifndef AGENT_MACHINE_TREE_SUM_H
 #define AGENT_MACHINE_TREE_SUM_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "package/blob.h"

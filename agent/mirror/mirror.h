@@ -9,7 +9,6 @@
 #ifndef AGENT_MIRROR_MIRROR_H
 #define AGENT_MIRROR_MIRROR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

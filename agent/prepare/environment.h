@@ -7,8 +7,6 @@
 #ifndef AGENT_PREPARE_ENVIRONMENT_H
 #define AGENT_PREPARE_ENVIRONMENT_H
 
-#include <stdbool.h>
-
 #include "base/sys/cache.h"
 #include "core/spec/environment.h"
 #include "package/blob.h"

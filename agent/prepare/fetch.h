@@ -12,7 +12,6 @@
 #include "base/str.h"
 #include "package/blob.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

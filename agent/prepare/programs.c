@@ -4,7 +4,6 @@
 #include "agent/prepare/programs.h"
 
 #include <errno.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -6,8 +6,6 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-#include <stdbool.h>
-
 /* The first executable file of that name in the folders of `path` (as in PATH; NULL:
  * the usual ones), owned; NULL: there is none. */
 char *program_find(const char *path, const char *name) MUST_USE;

@@ -6,7 +6,6 @@
 #ifndef AGENT_PREPARE_TOOL_H
 #define AGENT_PREPARE_TOOL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

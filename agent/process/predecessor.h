@@ -9,7 +9,6 @@
 
 #include "agent/process/poller.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Watches for the end of the helper that is noted in the file; `source->fn` is called

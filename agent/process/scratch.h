@@ -14,7 +14,6 @@
 #include "base/str.h"
 #include "base/times.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct uv_loop_s;

@@ -4,7 +4,6 @@
 #ifndef AGENT_PROCESS_TRIAL_LOG_H
 #define AGENT_PROCESS_TRIAL_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -13,7 +13,6 @@
 #ifndef BASE_SYS_CACHE_H
 #define BASE_SYS_CACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -9,7 +9,6 @@
 #ifndef BASE_SYS_CLAIM_H
 #define BASE_SYS_CLAIM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -3,7 +3,6 @@
 #ifndef BASE_SYS_COMMAND_H
 #define BASE_SYS_COMMAND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -10,8 +10,6 @@
 #ifndef BASE_SYS_DIR_H
 #define BASE_SYS_DIR_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 
 struct dir {

@@ -7,7 +7,6 @@
 #include "base/err.h"
 #include "base/strbuf.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

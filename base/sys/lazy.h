@@ -40,7 +40,7 @@ lazy_fn lazy_find(_Atomic lazy_fn *cache, enum lazy_library library, const char 
 #define LAZY(library, name)                                                            \
     (__extension__({                                                                   \
         static _Atomic lazy_fn lazy_##name;                                            \
-        (__typeof__(name) *)lazy_find(&lazy_##name, LAZY_##library, #name);            \
+        (typeof(name) *)lazy_find(&lazy_##name, LAZY_##library, #name);                \
     }))
 
 #endif

@@ -4,8 +4,6 @@
 #ifndef BASE_SYS_LIBCURL_H
 #define BASE_SYS_LIBCURL_H
 
-#include <stdbool.h>
-
 /* Its checks of types are macros in place of the functions. */
 #define CURL_DISABLE_TYPECHECK
 #include <curl/curl.h>

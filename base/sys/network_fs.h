@@ -4,8 +4,6 @@
 #ifndef BASE_SYS_NETWORK_FS_H
 #define BASE_SYS_NETWORK_FS_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 
 /* "NFS", "Lustre" and so on for where `path` lies, or would lie; NULL: none of them. */

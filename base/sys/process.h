@@ -3,7 +3,6 @@
 #ifndef BASE_SYS_PROCESS_H
 #define BASE_SYS_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -51,7 +51,7 @@ int shared_fs_sync_tree(int dir_fd)
 #define BASIC_STATS 0x7ffU /* STATX_BASIC_STATS */
 
 /* The device that this thread saw last; asking for its type costs a request too. */
-static _Thread_local struct {
+static thread_local struct {
     dev_t device;
     bool is_nfs;
 } last;

@@ -7,7 +7,6 @@
 #include "base/compiler.h"
 #include "base/err.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct sockaddr;

@@ -7,7 +7,6 @@
 #ifndef BASE_SYS_SUBPROCESS_H
 #define BASE_SYS_SUBPROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

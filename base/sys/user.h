@@ -5,7 +5,6 @@
 
 #include "base/compiler.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* "ada", or "uid 1007" for one without a name. For the caller to free. */

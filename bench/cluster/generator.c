@@ -16,7 +16,6 @@
  * usage: bench_generator ENDPOINT SLOTS POINTS BATCH WINDOW TRIALS [METRICS]
  */
 #include <math.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -36,7 +36,7 @@ def source_of(build: str) -> str:
 
 def compile_for(build: str, program: str) -> None:
     libraries = [os.path.join(build, name) for name in LIBRARIES]
-    subprocess.run(["cc", "-std=gnu17", "-O2", "-I", source_of(build), "-o", program,
+    subprocess.run(["cc", "-std=gnu23", "-O2", "-I", source_of(build), "-o", program,
                     os.path.join(HERE, "lines.c"), *libraries, "-ljansson", "-lyaml",
                     "-lpcre2-8", "-lprotobuf-c", "-lm"], check=True)
 

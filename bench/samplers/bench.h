@@ -3,7 +3,6 @@
 #ifndef BENCH_SAMPLERS_BENCH_H
 #define BENCH_SAMPLERS_BENCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef CLI_IO_PAGES_H
 #define CLI_IO_PAGES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -3,8 +3,6 @@
 #ifndef CLI_IO_PROMPT_H
 #define CLI_IO_PROMPT_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 
 /* Whether standard input and standard error are the terminal, and this process is in

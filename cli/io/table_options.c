@@ -2,7 +2,7 @@
 /* table_options.c – reads --delimiter, --decimal, --column-type and --na. */
 #include "cli/io/io.h"
 
-_Static_assert(OPT_REPEATS_MAX <= TABLE_OPTIONS_MAX, "every repeated option must fit");
+static_assert(OPT_REPEATS_MAX <= TABLE_OPTIONS_MAX, "every repeated option must fit");
 
 enum err_code table_options_from_args(const struct opts *opts,
                                       struct table_options *out,

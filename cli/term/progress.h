@@ -4,7 +4,6 @@
 #ifndef CLI_TERM_PROGRESS_H
 #define CLI_TERM_PROGRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -17,7 +17,6 @@
 #ifndef CLIENT_CHAOS_CHAOS_H
 #define CLIENT_CHAOS_CHAOS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

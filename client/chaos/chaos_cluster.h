@@ -4,7 +4,6 @@
 #ifndef CLIENT_CHAOS_CHAOS_CLUSTER_H
 #define CLIENT_CHAOS_CHAOS_CLUSTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

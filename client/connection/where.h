@@ -15,7 +15,6 @@
 #include "coordinator/engine/event.h"
 #include "core/tracking/endpoint.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,8 +3,6 @@
 #ifndef CLIENT_DOCTOR_DOCTOR_H
 #define CLIENT_DOCTOR_DOCTOR_H
 
-#include <stdbool.h>
-
 #include "base/json.h"
 
 /* Appends a row {check, status, detail} for each check; status is "ok", "warn" or

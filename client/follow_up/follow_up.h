@@ -3,8 +3,6 @@
 #ifndef CLIENT_FOLLOW_UP_FOLLOW_UP_H
 #define CLIENT_FOLLOW_UP_FOLLOW_UP_H
 
-#include <stdbool.h>
-
 #include "client/connection/where.h"
 
 struct follow_up_config {

@@ -2,8 +2,6 @@
 /* meta.c – see meta.h. Knows which characters YAML's readers refuse or change. */
 #include "client/mlflow/meta.h"
 
-#include <stdbool.h>
-
 #include "base/json_reader.h"
 #include "base/text.h"
 

@@ -11,8 +11,6 @@
 #ifndef CLIENT_MLFLOW_MLRUNS_H
 #define CLIENT_MLFLOW_MLRUNS_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"

@@ -13,7 +13,6 @@
 #ifndef CLIENT_MLFLOW_SOURCE_H
 #define CLIENT_MLFLOW_SOURCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

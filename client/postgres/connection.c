@@ -22,7 +22,7 @@ struct pg {
     PGconn *raw;
     PGresult *result;
     struct err failure;
-#define X(name) __typeof__(name) *(name);
+#define X(name) typeof(name) *(name);
     FUNCTIONS(X)
 #undef X
 };

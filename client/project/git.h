@@ -4,8 +4,6 @@
 #ifndef CLIENT_PROJECT_GIT_H
 #define CLIENT_PROJECT_GIT_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/strbuf.h"

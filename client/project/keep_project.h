@@ -4,8 +4,6 @@
 #ifndef CLIENT_PROJECT_KEEP_PROJECT_H
 #define CLIENT_PROJECT_KEEP_PROJECT_H
 
-#include <stdbool.h>
-
 #include <uv.h>
 
 #include "client/project/project_send.h"

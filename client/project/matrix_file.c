@@ -20,7 +20,7 @@ struct validation {
 };
 
 /* For warn_once, since a warn_fn has no context. */
-static _Thread_local struct validation *running;
+static thread_local struct validation *running;
 
 static void
 locate_message(const struct validation *v, const char *prefix, struct err *fault)

@@ -3,8 +3,6 @@
 #ifndef CLIENT_REPORTS_METRIC_DIFF_H
 #define CLIENT_REPORTS_METRIC_DIFF_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/json.h"

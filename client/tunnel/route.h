@@ -4,7 +4,6 @@
 #ifndef CLIENT_TUNNEL_ROUTE_H
 #define CLIENT_TUNNEL_ROUTE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Zeroed, but for `since_ms`. */

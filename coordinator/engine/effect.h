@@ -9,7 +9,6 @@
 #ifndef COORDINATOR_ENGINE_EFFECT_H
 #define COORDINATOR_ENGINE_EFFECT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef COORDINATOR_ENGINE_EVENT_H
 #define COORDINATOR_ENGINE_EVENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

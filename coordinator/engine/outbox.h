@@ -9,7 +9,6 @@
 #ifndef COORDINATOR_ENGINE_OUTBOX_H
 #define COORDINATOR_ENGINE_OUTBOX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "coordinator/engine/effect.h"

@@ -4,7 +4,6 @@
 #ifndef COORDINATOR_FILES_ARTIFACT_FILES_H
 #define COORDINATOR_FILES_ARTIFACT_FILES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -8,7 +8,6 @@
 #ifndef COORDINATOR_FILES_UPLOADS_H
 #define COORDINATOR_FILES_UPLOADS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

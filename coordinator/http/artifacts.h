@@ -8,8 +8,6 @@
 #ifndef COORDINATOR_HTTP_ARTIFACTS_H
 #define COORDINATOR_HTTP_ARTIFACTS_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/json.h"
 #include "core/tracking/endpoint.h"

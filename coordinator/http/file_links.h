@@ -10,8 +10,6 @@
 #ifndef COORDINATOR_HTTP_FILE_LINKS_H
 #define COORDINATOR_HTTP_FILE_LINKS_H
 
-#include <stdbool.h>
-
 #include "http/server.h"
 
 struct http_thread;

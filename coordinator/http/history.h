@@ -5,7 +5,6 @@
 #ifndef COORDINATOR_HTTP_HISTORY_H
 #define COORDINATOR_HTTP_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct http_thread;

@@ -3,7 +3,6 @@
 #ifndef COORDINATOR_HTTP_HTTP_H
 #define COORDINATOR_HTTP_HTTP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/json.h"

@@ -3,8 +3,6 @@
 #ifndef COORDINATOR_PEERS_LINKS_H
 #define COORDINATOR_PEERS_LINKS_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 

@@ -3,7 +3,6 @@
 #ifndef COORDINATOR_PEERS_SESSIONS_H
 #define COORDINATOR_PEERS_SESSIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

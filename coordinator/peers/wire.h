@@ -3,7 +3,6 @@
 #ifndef COORDINATOR_PEERS_WIRE_H
 #define COORDINATOR_PEERS_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

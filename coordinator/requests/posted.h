@@ -6,8 +6,6 @@
 #ifndef COORDINATOR_REQUESTS_POSTED_H
 #define COORDINATOR_REQUESTS_POSTED_H
 
-#include <stdbool.h>
-
 #include "coordinator/requests/tracking.h"
 
 struct posting;

@@ -4,7 +4,6 @@
 #ifndef CORE_SPEC_COMMAND_INTERNAL_H
 #define CORE_SPEC_COMMAND_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef CORE_SPEC_EXPR_H
 #define CORE_SPEC_EXPR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

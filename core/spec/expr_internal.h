@@ -3,7 +3,6 @@
 #ifndef CORE_SPEC_EXPR_INTERNAL_H
 #define CORE_SPEC_EXPR_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

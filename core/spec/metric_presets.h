@@ -24,7 +24,6 @@
 #ifndef CORE_SPEC_METRIC_PRESETS_H
 #define CORE_SPEC_METRIC_PRESETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum preset_hold {

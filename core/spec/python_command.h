@@ -3,7 +3,6 @@
 #ifndef CORE_SPEC_PYTHON_COMMAND_H
 #define CORE_SPEC_PYTHON_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* How an attempt of a sweep with run.preload started, and why; a sentence. */

@@ -4,8 +4,6 @@
 #ifndef CORE_SPEC_REQUIREMENTS_H
 #define CORE_SPEC_REQUIREMENTS_H
 
-#include <stdbool.h>
-
 #include "base/str.h"
 #include "base/strbuf.h"
 

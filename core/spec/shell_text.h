@@ -8,7 +8,6 @@
 #ifndef CORE_SPEC_SHELL_TEXT_H
 #define CORE_SPEC_SHELL_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/str.h"

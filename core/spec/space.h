@@ -12,7 +12,6 @@
 #ifndef CORE_SPEC_SPACE_H
 #define CORE_SPEC_SPACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

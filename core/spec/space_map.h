@@ -8,8 +8,6 @@
 #ifndef CORE_SPEC_SPACE_MAP_H
 #define CORE_SPEC_SPACE_MAP_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "core/spec/space.h"
 

@@ -4,8 +4,6 @@
 #ifndef CORE_TRACKING_ARTIFACT_PATH_H
 #define CORE_TRACKING_ARTIFACT_PATH_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/str.h"

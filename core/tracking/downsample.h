@@ -6,7 +6,6 @@
 #ifndef CORE_TRACKING_DOWNSAMPLE_H
 #define CORE_TRACKING_DOWNSAMPLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

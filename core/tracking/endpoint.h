@@ -5,7 +5,6 @@
 #ifndef CORE_TRACKING_ENDPOINT_H
 #define CORE_TRACKING_ENDPOINT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

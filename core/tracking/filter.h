@@ -16,7 +16,6 @@
 #ifndef CORE_TRACKING_FILTER_H
 #define CORE_TRACKING_FILTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/compiler.h"

@@ -3,8 +3,6 @@
 #ifndef CORE_TRACKING_PATH_FORM_H
 #define CORE_TRACKING_PATH_FORM_H
 
-#include <stdbool.h>
-
 #include "base/json.h"
 #include "base/str.h"
 

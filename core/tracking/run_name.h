@@ -3,8 +3,6 @@
 #ifndef CORE_TRACKING_RUN_NAME_H
 #define CORE_TRACKING_RUN_NAME_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "core/ids.h"
 

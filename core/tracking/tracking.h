@@ -3,8 +3,6 @@
 #ifndef CORE_TRACKING_TRACKING_H
 #define CORE_TRACKING_TRACKING_H
 
-#include <stdbool.h>
-
 #include "base/json.h"
 #include "core/tracking/filter.h"
 #include "core/value.h"

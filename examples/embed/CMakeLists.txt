@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # A program of its own that uses winnow's samplers: cmake -S examples/embed -B build-embed
-cmake_minimum_required(VERSION 3.22)
+cmake_minimum_required(VERSION 4.4)
 project(embed LANGUAGES C)
-set(CMAKE_C_STANDARD 17)
+set(CMAKE_C_STANDARD 23)
 
 # The installed library, found in CMAKE_PREFIX_PATH too. Without one, or if WINNOW_SOURCE
 # names winnow's source tree, only its pure folders are built, and nothing is installed.

@@ -6,7 +6,6 @@
 #ifndef PACKAGE_RULES_ENTRY_NAMES_H
 #define PACKAGE_RULES_ENTRY_NAMES_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* After a trial's checkpoint directory: its other files (agent/saves/directory.h),

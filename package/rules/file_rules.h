@@ -4,7 +4,6 @@
 #ifndef PACKAGE_RULES_FILE_RULES_H
 #define PACKAGE_RULES_FILE_RULES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -146,8 +146,8 @@ enum err_code wire_read_blob_have(const Winnow__BlobHave *from,
 
 #define WIRE_COPY(statements, to, from)                                                \
     do {                                                                               \
-        __typeof__(to) to_ = (to);                                                     \
-        __typeof__(from) from_ = (from);                                               \
+        typeof(to) to_ = (to);                                                         \
+        typeof(from) from_ = (from);                                                   \
         statements                                                                     \
     } while (0)
 #define WIRE_READ_FIELD(how, f)  to_->f = from_->f;

@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_CMA_INTERNAL_H
 #define SAMPLERS_CMA_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_ENSEMBLE_ENSEMBLE_H
 #define SAMPLERS_ENSEMBLE_ENSEMBLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_ENSEMBLE_INTERNAL_H
 #define SAMPLERS_ENSEMBLE_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "samplers/ensemble/ensemble.h"

@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_GP_INTERNAL_H
 #define SAMPLERS_GP_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/sampler.h"

@@ -10,7 +10,6 @@
 #ifndef SAMPLERS_TPE_AXIS_H
 #define SAMPLERS_TPE_AXIS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/spec/space.h"

@@ -8,7 +8,6 @@
 #ifndef SAMPLERS_TPE_MODEL_H
 #define SAMPLERS_TPE_MODEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "core/sampler.h"

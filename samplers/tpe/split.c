@@ -4,7 +4,6 @@
 #include "samplers/tpe/split.h"
 
 #include <math.h>
-#include <stdbool.h>
 
 #include "base/assert.h"
 #include "base/mem.h"

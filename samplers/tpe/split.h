@@ -3,7 +3,6 @@
 #ifndef SAMPLERS_TPE_SPLIT_H
 #define SAMPLERS_TPE_SPLIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #include "samplers/tpe/widths.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 #include "serving/monitor/internal.h"
 
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/sort.h"

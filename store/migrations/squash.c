@@ -3,7 +3,6 @@
  * writes the SQL that creates their schema directly. A new store uses that, because
  * SQLite parses the whole schema again after each ALTER TABLE. */
 #include <sqlite3.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #define MIGRATION_BYTES_MAX (256 * 1024)

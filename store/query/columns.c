@@ -205,7 +205,7 @@ size_t columns_row_of_run(const struct columns *columns, uint64_t run)
     return found ? row_by_run(columns, low) : columns->rows;
 }
 
-_Static_assert(COLUMNS_EXCLUDED == 6 && PHASE_EXCLUDED == 4, "see SQL_COUNTED_STATE");
+static_assert(COLUMNS_EXCLUDED == 6 && PHASE_EXCLUDED == 4, "see SQL_COUNTED_STATE");
 
 const char *columns_state_name(uint8_t state)
 {

@@ -3,7 +3,6 @@
 #ifndef STORE_QUERY_INTERNAL_H
 #define STORE_QUERY_INTERNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "analysis/importance.h"

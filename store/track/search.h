@@ -12,7 +12,6 @@
 #ifndef STORE_TRACK_SEARCH_H
 #define STORE_TRACK_SEARCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

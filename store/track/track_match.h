@@ -4,7 +4,6 @@
 #ifndef STORE_TRACK_TRACK_MATCH_H
 #define STORE_TRACK_TRACK_MATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

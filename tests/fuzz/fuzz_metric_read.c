@@ -2,7 +2,6 @@
 /* fuzz_metric_read.c – any bytes as the body of a log-batch request: whatever the quick
  * reader of its metrics takes means the same when the body is read as any other. */
 #include <math.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/assert.h"

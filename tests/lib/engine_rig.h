@@ -9,7 +9,6 @@
 #ifndef TESTS_ENGINE_RIG_H
 #define TESTS_ENGINE_RIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef TESTS_LIB_FAKE_AGENT_H
 #define TESTS_LIB_FAKE_AGENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

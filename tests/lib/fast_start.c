@@ -2,7 +2,6 @@
 /* fast_start.c – shortens the start of the sanitized program without changing a check.
  * ASan's table of stack traces takes two thousand page faults: it gets huge pages. */
 #define _DEFAULT_SOURCE /* madvise */
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/mman.h>
@@ -14,7 +13,7 @@ void __real___asan_init(void);
 void __wrap___asan_init(void);
 extern char __bss_start[];
 
-/* GCC 12 misjudges where a loaded library has its thread-local storage, and the leak
+/* ASan can misjudge where a loaded library has its thread-local storage, and the leak
  * check then crashes now and then. It scans what the dynamic linker allocated anyway.
  */
 const char *__asan_default_options(void)
@@ -24,7 +23,7 @@ const char *__asan_default_options(void)
 
 /* The runtime's variables come first in .bss, and the alignment makes them end in a
  * whole page. A second variable here would add a page for the leak check to scan. */
-static _Alignas(HUGE_PAGE_BYTES) bool advised;
+static alignas(HUGE_PAGE_BYTES) bool advised;
 
 /* Every instrumented file calls this, and before them the runtime's own start. */
 void __wrap___asan_init(void)

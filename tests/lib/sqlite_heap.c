@@ -5,14 +5,13 @@
  * command. Only SQLite touches them, and it is not instrumented. The connection and the
  * values that queries return stay in ASan's heap, so leaks and late uses are still
  * found. */
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include <sqlite3.h>
 
 /* Precedes each block, and keeps the alignment of 8 bytes that SQLite requires. */
 struct block {
-    _Alignas(8) int bytes;
+    alignas(8) int bytes;
     bool from_libc;
 };
 
@@ -21,13 +20,13 @@ void *__libc_malloc(size_t bytes);
 void *__libc_realloc(void *block, size_t bytes);
 void __libc_free(void *block);
 
-__typeof__(sqlite3_exec) __real_sqlite3_exec;
-__typeof__(sqlite3_exec) __wrap_sqlite3_exec;
-__typeof__(sqlite3_prepare_v2) __wrap_sqlite3_prepare_v2;
-__typeof__(sqlite3_prepare_v3) __real_sqlite3_prepare_v3;
-__typeof__(sqlite3_prepare_v3) __wrap_sqlite3_prepare_v3;
+typeof(sqlite3_exec) __real_sqlite3_exec;
+typeof(sqlite3_exec) __wrap_sqlite3_exec;
+typeof(sqlite3_prepare_v2) __wrap_sqlite3_prepare_v2;
+typeof(sqlite3_prepare_v3) __real_sqlite3_prepare_v3;
+typeof(sqlite3_prepare_v3) __wrap_sqlite3_prepare_v3;
 
-static _Thread_local int parser_depth;
+static thread_local int parser_depth;
 
 static struct block *block_of(void *data)
 {

@@ -3,7 +3,6 @@
 #ifndef TESTS_SIM_DIGEST_H
 #define TESTS_SIM_DIGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct engine;

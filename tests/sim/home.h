@@ -8,8 +8,6 @@
 #ifndef TESTS_SIM_HOME_H
 #define TESTS_SIM_HOME_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/rng.h"

@@ -3,7 +3,6 @@
 #ifndef TESTS_SIM_POSTED_H
 #define TESTS_SIM_POSTED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

@@ -13,7 +13,6 @@
 #define TESTS_SIM_SIM_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

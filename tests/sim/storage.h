@@ -5,8 +5,6 @@
 #ifndef TESTS_SIM_STORAGE_H
 #define TESTS_SIM_STORAGE_H
 
-#include <stdbool.h>
-
 #include "base/compiler.h"
 #include "base/err.h"
 #include "base/rng.h"

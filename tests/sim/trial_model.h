@@ -4,7 +4,6 @@
 #ifndef TESTS_SIM_TRIAL_MODEL_H
 #define TESTS_SIM_TRIAL_MODEL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/ids.h"

@@ -9,7 +9,6 @@
 #ifndef TESTS_SIM_VFS_H
 #define TESTS_SIM_VFS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

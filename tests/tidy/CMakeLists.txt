@@ -7,7 +7,7 @@ get_directory_property(warnings COMPILE_OPTIONS)
 list(FILTER warnings INCLUDE REGEX "^-W")
 add_test(NAME tidy_headers_alone WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" COMMAND
   "${CMAKE_CURRENT_SOURCE_DIR}/headers_alone.sh" "${PROJECT_BINARY_DIR}/gen" "${header_directories}"
-  "${CMAKE_C_COMPILER}" -std=c17 -D_POSIX_C_SOURCE=200809L ${warnings} -Werror)
+  "${CMAKE_C_COMPILER}" -std=c23 -D_POSIX_C_SOURCE=200809L ${warnings} -Werror)
 
 add_test(NAME tidy_tree COMMAND Python3::Interpreter
   "${CMAKE_CURRENT_SOURCE_DIR}/tree.py" "${PROJECT_SOURCE_DIR}")

@@ -3,8 +3,6 @@
 #ifndef CLIENT_MLFLOW_EXPORT_EXPORT_MLFLOW_H
 #define CLIENT_MLFLOW_EXPORT_EXPORT_MLFLOW_H
 
-#include <stdbool.h>
-
 #include "client/connection/where.h"
 
 /* Without names and filter everything is exported, also the registry. */

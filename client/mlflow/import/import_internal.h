@@ -6,7 +6,6 @@
 #ifndef CLIENT_MLFLOW_IMPORT_IMPORT_INTERNAL_H
 #define CLIENT_MLFLOW_IMPORT_IMPORT_INTERNAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

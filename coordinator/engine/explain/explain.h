@@ -9,7 +9,6 @@
 #ifndef COORDINATOR_ENGINE_EXPLAIN_EXPLAIN_H
 #define COORDINATOR_ENGINE_EXPLAIN_EXPLAIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/compiler.h"

@@ -8,8 +8,6 @@
 #ifndef COORDINATOR_ENGINE_EXPLAIN_EXPLAIN_INTERNAL_H
 #define COORDINATOR_ENGINE_EXPLAIN_EXPLAIN_INTERNAL_H
 
-#include <stdbool.h>
-
 #include "coordinator/engine/engine_state.h"
 #include "coordinator/engine/explain/explain.h"
 

@@ -117,9 +117,10 @@ class Prefix(unittest.TestCase):
             out.write(CODES)
         static = [os.path.join(self.find("libwinnow.a"), "libwinnow.a"),
                   *run("pkg-config", "--libs", "jansson", "yaml-0.1", "libpcre2-8").split(), "-lm"]
-        for compiler, language in (("cc", "c"), ("c++", "c++")):
-            said = self.compile(compiler, f"-I{self.prefix}/include", "-x", language,
-                                source, "-x", "none", *static)
+        for compiler, language, standard in (("cc", "c", "c17"), ("cc", "c", "c23"),
+                                             ("c++", "c++", "c++23")):
+            said = self.compile(compiler, f"-I{self.prefix}/include", f"-std={standard}",
+                                "-x", language, source, "-x", "none", *static)
             self.assertEqual(said, "ERR_TOOBIG ERR_INTERNAL not found\n")
 
     def test_names_begin_with_winnow(self):

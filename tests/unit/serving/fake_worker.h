@@ -4,7 +4,6 @@
 #ifndef TESTS_UNIT_SERVING_FAKE_WORKER_H
 #define TESTS_UNIT_SERVING_FAKE_WORKER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

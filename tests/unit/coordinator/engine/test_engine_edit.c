@@ -61,7 +61,7 @@ static const struct record *newest(const struct rig *rig, enum record_kind kind)
         }
     }
     fail_msg("no %s", record_kind_name(kind));
-    return NULL;
+    UNREACHABLE();
 }
 
 static void on_difference(void *ctx, const struct replay_difference *found)

@@ -30,7 +30,7 @@ static const struct rec_trial_created *created(const struct rig *rig, uint32_t t
         }
     }
     fail_msg("trial %u was not created", trial);
-    return NULL;
+    UNREACHABLE();
 }
 
 static void count_difference(void *ctx, const struct replay_difference *found)

@@ -138,7 +138,7 @@ static const struct record *first(const struct rig *rig, enum record_kind kind)
         }
     }
     fail_msg("no %s", record_kind_name(kind));
-    return NULL;
+    UNREACHABLE();
 }
 
 /* "commit=abc team=a " */

@@ -3,7 +3,6 @@
 #ifndef TESTS_UNIT_SERVING_WORKER_ASKED_H
 #define TESTS_UNIT_SERVING_WORKER_ASKED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
