@@ -29,6 +29,14 @@ static void announce_drain(const struct local_workers *workers)
     }
 }
 
+static void announce_stop(bool is_storing, bool is_one_trial)
+{
+    output_say(is_storing ? "exiting; winnow resume stores the remaining files"
+               : is_one_trial
+                   ? "stopping the trial"
+                   : "stopping the running trials; the sweep can be resumed");
+}
+
 static void on_signal(void *ctx, enum end_level level)
 {
     struct command_workers *self = ctx;
@@ -72,10 +80,7 @@ static void on_signal(void *ctx, enum end_level level)
     } else if (level == END_LEVEL_NOW) {
         local_workers_end(workers, has_pool ? LOCAL_END_STOP : LOCAL_END_LEAVE);
     } else if (level == END_LEVEL_STOP) {
-        output_say(is_storing ? "exiting; winnow resume stores the remaining files"
-                   : config->once
-                       ? "stopping the trial"
-                       : "stopping the running trials; the sweep can be resumed");
+        announce_stop(is_storing, config->once);
         local_workers_end(workers, LOCAL_END_STOP);
     } else if (was_active) {
         announce_drain(workers);

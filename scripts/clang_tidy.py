@@ -23,6 +23,8 @@ CLANG_TIDY = "clang-tidy-22"  # its analyzer takes half the time of Debian's def
 MAX_NODES = os.environ.get("WINNOW_LINT_MAX_NODES", "15000")
 # -H lists the included headers on stderr, each behind dots for its depth.
 COMPILER_ARGS = ["-H", "-Xclang", "-analyzer-config", "-Xclang", f"max-nodes={MAX_NODES}"]
+# The analyzer does not know C23's va_start, and would call every va_list uninitialized.
+COMPILER_ARGS.append("-D__builtin_c23_va_start(list,...)=__builtin_va_start(list,0)")
 ROOT = str(Path(__file__).resolve().parent.parent)
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "winnow-lint"
 

@@ -458,6 +458,17 @@ static bool params_explain_failures(const struct final_report *report)
     return explain;
 }
 
+static struct proposal propose_for_search(const struct final_report *report)
+{
+    if (needs_wider_range(report)) {
+        return (struct proposal){ "init --from", -1,
+                                  "write a sweep with wider ranges" };
+    }
+    return report->has_plot
+               ? (struct proposal){ "plot history", -1, "optimization history" }
+               : (struct proposal){ "best -k 10", -1, "the ten best trials" };
+}
+
 #define PROPOSALS 4
 
 static void propose(const struct final_report *report, struct proposal out[PROPOSALS])
@@ -487,13 +498,7 @@ static void propose(const struct final_report *report, struct proposal out[PROPO
         out[1] = (struct proposal){ "show", best, "its parameters, metrics and files" };
         out[2] = why;
     } else if (best >= 0) {
-        out[0] = report->has_plot
-                     ? (struct proposal){ "plot history", -1, "optimization history" }
-                     : (struct proposal){ "best -k 10", -1, "the ten best trials" };
-        if (needs_wider_range(report)) {
-            out[0] = (struct proposal){ "init --from", -1,
-                                        "write a sweep with wider ranges" };
-        }
+        out[0] = propose_for_search(report);
         out[1] = why;
         out[2] = may_be_lucky(report)
                      ? (struct proposal){ "confirm", -1, "was the best trial lucky?" }

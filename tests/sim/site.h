@@ -29,7 +29,7 @@ const char *sim_site_job_at(const struct sim *sim, size_t node);
 void sim_site_agent_died(struct sim *sim, size_t node, bool power);
 
 /* The job is in the queue or runs. */
-bool sim_site_is_alive(const struct sim *sim, uint32_t job);
+bool sim_site_is_alive(const struct sim *sim, uint32_t number);
 /* The faults have ceased, and no job is left. Starts agents on machines where a job's
  * agent has left something. */
 bool sim_site_at_rest(struct sim *sim);
