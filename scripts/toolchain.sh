@@ -13,7 +13,7 @@ wanted=$(awk '$1 !~ /^#/ && $3 ~ />=/ { print $3 }' scripts/packages)
 [ "$wanted" != "$(cat "$packages/requested" 2>/dev/null)" ] || exit 0
 
 # The compiler is kept apart, or it would link the libraries that the others bring.
-install() { xargs "${MAMBA_EXE:-micromamba}" create -qy -p "$1" --override-channels -c conda-forge; }
+install() { xargs "${MAMBA_EXE:-micromamba}" create -y -p "$1" --override-channels -c conda-forge; }
 echo "== installing a toolchain from conda-forge into $prefix"
 rm -rf "$packages/gcc" "$packages/others"
 echo "$wanted" | grep -E '^g(cc|xx)' | install "$packages/gcc"

@@ -20,7 +20,7 @@ libraries=$(awk '$1 == "build" && $2 ~ /-dev$/ { print $2 ":arm64" }' scripts/pa
 DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends \
     -o Dpkg::Options::=--force-overwrite qemu-user $libraries >/dev/null
 cross=$PWD/build-arm/gcc
-/usr/local/lib/micromamba create -qy -p "$cross" --override-channels -c conda-forge \
+/usr/local/lib/micromamba create -y -p "$cross" --override-channels -c conda-forge \
     'gcc_impl_linux-aarch64>=16'
 
 echo "== building for aarch64"
