@@ -260,6 +260,9 @@ test("runs: curves, output, next one; comparison", async () => {
   await page.getByRole("heading", { name: "digits/4" }).waitFor();
   await page.getByRole("tab", { name: "Output", selected: true }).waitFor();
   await open("sweeps/digits");
+  // While loading charts move the table, Playwright retries a click and scrolls the table for it.
+  // The first row is then another trial.
+  await settled();
   const boxes = page.getByRole("checkbox", { name: /compare trial/ });
   await boxes.nth(0).check();
   await boxes.nth(1).check();

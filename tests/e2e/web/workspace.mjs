@@ -145,6 +145,7 @@ test("differences to a baseline use its mean at the best step, also if it is fil
     await eventually(differences, expected);
     await eventually(baselineLine, ["22 ± 1.4 "]);
   }
+  await settled();
   for (const x of [1, 3]) {
     await page.getByLabel(`compare trial ${trials[x].number}`).check();
   }
